@@ -97,6 +97,11 @@ inline constexpr int kMaxFailuresInARow = 3;
 inline constexpr Milliseconds kFirstAvoidance{60'000};
 inline constexpr Milliseconds kLongestAvoidance{960'000};
 
+// A worker whose weights change this often within this time is avoided for as long. Radiation alone
+// flips far fewer bits.
+inline constexpr std::size_t kMaxWeightFaults = 3;
+inline constexpr Milliseconds kWeightFaultMemory{86'400'000};
+
 // ---- Links and images ----
 
 // Two rates within this ratio probably have the same bottleneck (link_of_a_sole_holder_slows_down).

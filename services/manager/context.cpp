@@ -38,6 +38,15 @@ const partition::Plan* Context::plan_of(const ModelRecord& model) {
   return &plans_.emplace(model.plan, std::move(*plan)).first->second;
 }
 
+partition::Plan Context::as_it_runs(const ModelRecord& model, partition::Plan plan) const {
+  if (deployment_of(model).asks_all_replicas) partition::ask_all_replicas(plan);
+  const partition::Replication steps = partition::step_replication(plan);
+  for (partition::Partition& part : plan.partitions) {
+    if (!partition::has_layers(part.kind)) part.replication = steps;
+  }
+  return plan;
+}
+
 void Context::forget_removed_plans() {
   std::erase_if(plans_, [this](const auto& entry) { return !hub.has_plan(entry.first); });
 }
@@ -63,7 +72,9 @@ planning::Deployment Context::deployment_of(const ModelRecord& model) const {
           .serves_stream = objective_of(model) == "throughput",
           .has_split_streams = has_split_streams(hub),
           .compares_decoders = (decoders.size() > 1 && is_voted(model)) ||
-                               std::ranges::any_of(model.files, is_reference)};
+                               std::ranges::any_of(model.files, is_reference),
+          .asks_all_replicas = model.options.all_replicas ||
+                               !hub.capabilities().has(protocol::capability::kQuorums)};
 }
 
 }  // namespace hyps::manager

@@ -27,6 +27,9 @@ class Context {
   [[nodiscard]] bool has_settled() const { return now >= settled_at; }
   // Returns null if the model has no plan, or an unreadable one.
   [[nodiscard]] const partition::Plan* plan_of(const protocol::ModelRecord& model);
+  // Adds what a plan's JSON does not say: the replicas of its steps, and the mode `all`.
+  [[nodiscard]] partition::Plan as_it_runs(const protocol::ModelRecord& model,
+                                           partition::Plan plan) const;
   void forget_removed_plans();
   // The objective that was given or, by default, the one that the model's load calls for.
   [[nodiscard]] std::string objective_of(const protocol::ModelRecord& model) const;

@@ -87,9 +87,7 @@ void Placer::place(const ModelRecord& model, const partition::Plan& plan, const 
 Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
                                const std::vector<Route>& old, const Usage& others) const {
   const planning::Policy policy = c_.policy_of(model, plan);
-  for (partition::Partition& part : plan.partitions) {
-    if (!partition::has_layers(part.kind)) part.replication = policy.steps;
-  }
+  plan = c_.as_it_runs(model, std::move(plan));
   const auto devices = policy.needs.restrict(c_.hub.devices_with(model.name));
   Routing wanted = route(plan, old, devices, others.essential, max_epoch_ + 1);
   const auto new_epoch = [&] { return highest_epoch(wanted.routes) + 1; };
@@ -119,6 +117,7 @@ Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
     for (const planning::Device& device : devices) give_whole_layers(device.id);
   }
   complete_fused(plan, old, devices, new_epoch(), wanted);
+  add_reserves(plan, old, devices, others.with_copies, new_epoch(), wanted);
   return wanted;
 }
 
@@ -137,7 +136,9 @@ void Placer::Usage::add(const Usage& other, int times) {
   }
 }
 
-Placer::Usage Placer::usage_of(const ModelRecord& model, const partition::Plan& plan) const {
+Placer::Usage Placer::usage_of(const ModelRecord& model, const partition::Plan& stored) const {
+  partition::Plan plan = stored;
+  if (c_.deployment_of(model).asks_all_replicas) partition::ask_all_replicas(plan);
   const auto routes = current_routing(model).routes;
   const auto& devices = c_.hub.devices();
   return {held_by(plan, essential_routes(plan, routes, {}), devices),

@@ -15,6 +15,7 @@
 #include "common/plan/planning/observed.hpp"
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
+#include "common/plan/planning/replicas.hpp"
 #include "common/plan/profile/node_times.hpp"
 #include "common/vision/image/placement.hpp"
 #include "services/manager/routes.hpp"
@@ -58,7 +59,7 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
   if (!order.wanted_replication.empty()) {
     auto wanted = partition::replication_from_json(order.wanted_replication);
     if (!wanted) return failure(wanted.error());
-    replication = *wanted;
+    replication = order.deployment.asks_all_replicas ? wanted->asking_all() : *wanted;
   }
   const auto objective = partition::objective_named(
       order.wanted_objective.empty() ? "latency" : order.wanted_objective);
@@ -66,7 +67,7 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
   const protocol::ModelOptions& options = order.options;
   auto wishes = planning::parse_wishes(options.pins, options.forbidden, options.tiers);
   if (!wishes) return failure(wishes.error());
-  wishes->replicas = replication.replicas;
+  wishes->replication = replication;
   const std::string strategy = options.strategy.empty() ? "auto" : options.strategy;
   if (std::ranges::count(planning::strategy_names(), strategy) == 0) {
     return failure(invalid("unknown strategy '" + strategy + "'; upgrade the manager"));
@@ -103,8 +104,9 @@ void add_what_is_new(const cnn::Graph& graph, bool has_picture, const BuildOrder
 std::optional<std::string> is_no_better(const partition::Plan& plan, const BuildOrder& order,
                                         const std::vector<planning::Device>& devices) {
   const Running& running = order.running;
-  const auto now = partition::plan_from_json(running.plan_json);
+  auto now = partition::plan_from_json(running.plan_json);
   if (!now) return std::nullopt;
+  if (order.deployment.asks_all_replicas) partition::ask_all_replicas(*now);
   if (is_too_large(*now, devices) && !is_too_large(plan, devices)) return std::nullopt;
   const planning::Policy old_policy = planning::policy_for(*now, order.deployment);
   const planning::Policy policy = planning::policy_for(plan, order.deployment);
@@ -119,7 +121,8 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   }
   // A single image gains nothing from copies.
   if (policy.has_copies && old_policy.has_copies)
-    placement = planning::with_copies(*now, placement, devices);
+    placement =
+        planning::with_copies(*now, planning::without_reserves(*now, placement, devices), devices);
   const auto by_objective = [&](const partition::Plan& any, const planning::Placement& placed) {
     return planning::forecast_of(any, placed, devices, {}).by(plan.objective);
   };

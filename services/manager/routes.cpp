@@ -5,6 +5,7 @@
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/holdings.hpp"
 #include "common/plan/planning/policy.hpp"
+#include "common/plan/planning/replicas.hpp"
 
 namespace hyps::manager {
 
@@ -42,14 +43,16 @@ WorkerOf on_devices(const std::vector<Route>& routes, const std::vector<Device>&
   return worker_of;
 }
 
-// What other plans hold, and this one's further replicas.
+// What other plans hold, and this one's further regular replicas.
 Held held_besides(const Plan& plan, const std::vector<Device>& devices, const Held& held,
                   const WorkersOf& others) {
   Holdings all(devices, held);
   for (const auto& [name, workers] : others) {
     const Partition* part = plan.find(name);
-    if (part == nullptr || part->replication.replicas == 1) continue;
-    for (const WorkerId& worker : workers) all.add(*part, worker);
+    if (part == nullptr) continue;
+    const auto regular = static_cast<std::size_t>(part->replication.regular_holders() - 1);
+    for (const WorkerId& worker : std::span(workers).first(std::min(regular, workers.size())))
+      all.add(*part, worker);
   }
   return all.all();
 }
@@ -119,7 +122,13 @@ void spread_tiles(const Plan& plan, const std::vector<Device>& devices, const He
   }
 }
 
-std::string problem_of(const std::vector<planning::Unplaced>& unplaced) {
+std::string problem_of(const Plan& plan, const planning::Placement& placement) {
+  // The hub runs a step that lacks replicas without a vote, and reports that.
+  std::vector<planning::Unplaced> unplaced = placement.unplaced;
+  std::erase_if(unplaced, [&](const planning::Unplaced& one) {
+    return !partition::has_layers(plan.find(one.partition)->kind) &&
+           placement.worker_of.contains(one.partition);
+  });
   std::string text;
   for (std::size_t i = 0; i < std::min(unplaced.size(), kReasonsShown); ++i) {
     text += (i == 0 ? "" : "; ") + unplaced[i].partition.text + ": " + unplaced[i].reason;
@@ -130,30 +139,41 @@ std::string problem_of(const std::vector<planning::Unplaced>& unplaced) {
   return text;
 }
 
-}  // namespace
+WorkersOf workers_of(const std::vector<Route>& routes) {
+  WorkersOf workers;
+  for (const Route& route : routes) workers[route.partition].push_back(route.worker);
+  return workers;
+}
 
-namespace {
+// Leaves out the routes to workers that are gone.
+planning::Placement placement_of(const std::vector<Route>& routes,
+                                 const std::vector<Device>& devices) {
+  planning::Placement placement;
+  placement.worker_of = on_devices(routes, devices, placement.copies);
+  return placement;
+}
 
-// The routes of one partition: to these workers, the first one first. Whoever had it keeps its
-// epoch. Replicas that are missing keep their routes to workers that may come back.
-void add_routes(const Partition& part, const std::vector<WorkerId>& workers,
-                const std::vector<Route>& old, Epoch& new_epoch, std::vector<Route>& routes) {
-  const auto route_to = [&](const WorkerId& worker) {
-    return std::find_if(old.begin(), old.end(), [&](const Route& route) {
-      return route.partition == part.name && route.worker == worker;
-    });
-  };
-  for (const WorkerId& worker : workers) {
-    const auto before = route_to(worker);
-    routes.push_back(before != old.end() ? *before : Route{part.name, worker, new_epoch++});
+// A worker that had the partition keeps its epoch. Where a partition has fewer holders than
+// `wanted`, it also keeps its routes to workers that may come back.
+std::vector<Route> routes_of(const Plan& plan, const planning::Placement& placement,
+                             int (partition::Replication::*wanted)() const,
+                             const std::vector<Route>& old, Epoch new_epoch) {
+  std::vector<Route> routes;
+  for (const Partition& part : plan.partitions) {
+    std::vector<WorkerId> workers = planning::holders_of(placement, part.name);
+    for (const Route& route : old) {
+      if (route.partition == part.name && std::ssize(workers) < (part.replication.*wanted)() &&
+          std::ranges::count(workers, route.worker) == 0)
+        workers.push_back(route.worker);
+    }
+    for (const WorkerId& worker : workers) {
+      const auto before = std::ranges::find_if(old, [&](const Route& route) {
+        return route.partition == part.name && route.worker == worker;
+      });
+      routes.push_back(before != old.end() ? *before : Route{part.name, worker, new_epoch++});
+    }
   }
-  auto missing = part.replication.replicas - static_cast<int>(workers.size());
-  for (const Route& route : old) {
-    const bool there = std::find(workers.begin(), workers.end(), route.worker) != workers.end();
-    if (missing <= 0 || route.partition != part.name || there) continue;
-    routes.push_back(route);
-    --missing;
-  }
+  return routes;
 }
 
 }  // namespace
@@ -181,24 +201,23 @@ Routing route(const Plan& plan, const std::vector<Route>& old, const std::vector
   const Held besides = held_besides(plan, devices, held, others);
   relieve(plan, devices, besides, previous);
   spread_tiles(plan, devices, besides, previous);
-  const planning::Placement placement = planning::place(plan, devices, previous, besides);
-  planning::Replicas replicas = planning::place_replicas(plan, devices, placement, others, held);
-  Routing routing;
-  for (const Partition& part : plan.partitions) {
-    std::vector<WorkerId> workers;
-    const auto placed = placement.worker_of.find(part.name);
-    if (placed != placement.worker_of.end()) workers.push_back(placed->second);
-    const auto& more = replicas.workers_of[part.name];
-    workers.insert(workers.end(), more.begin(), more.end());
-    add_routes(part, workers, old, new_epoch, routing.routes);
-  }
-  std::vector<planning::Unplaced> unplaced = placement.unplaced;
-  for (const planning::Unplaced& replica : replicas.unplaced) {
-    // The hub runs any other step without a vote, and reports that.
-    if (partition::has_layers(plan.find(replica.partition)->kind)) unplaced.push_back(replica);
-  }
-  routing.problem = problem_of(unplaced);
-  return routing;
+  const planning::Placement placement = planning::with_replicas(
+      plan, planning::place(plan, devices, previous, besides), devices, others, held);
+  return {routes_of(plan, placement, &partition::Replication::regular_holders, old, new_epoch),
+          problem_of(plan, placement)};
+}
+
+void add_reserves(const Plan& plan, const std::vector<Route>& old,
+                  const std::vector<Device>& devices, const Held& held, Epoch new_epoch,
+                  Routing& routing) {
+  const auto has_reserves = [](const Partition& part) { return part.replication.has_reserves(); };
+  if (std::ranges::none_of(plan.partitions, has_reserves)) return;
+  const planning::Placement placement = planning::with_reserves(
+      plan, placement_of(routing.routes, devices), devices, workers_of(old), held);
+  routing.routes.insert(routing.routes.end(), old.begin(), old.end());
+  routing.routes =
+      routes_of(plan, placement, &partition::Replication::holders, routing.routes, new_epoch);
+  if (routing.problem.empty()) routing.problem = problem_of(plan, placement);
 }
 
 namespace {
@@ -254,13 +273,10 @@ void add_helpers(const Plan& plan, std::span<const PartitionName> late,
 
 void add_copies(const Plan& plan, const std::vector<Route>& old, const std::vector<Device>& devices,
                 const Held& held, Epoch new_epoch, Routing& routing) {
-  WorkersOf previous;
-  for (const Route& route : old) previous[route.partition].push_back(route.worker);
-  WorkersOf others;
-  const planning::Placement given{on_devices(routing.routes, devices, others), {}, others};
-  auto copies = planning::with_copies(plan, given, devices, previous, held).copies;
+  planning::Placement given = placement_of(routing.routes, devices);
+  auto copies = planning::with_copies(plan, given, devices, workers_of(old), held).copies;
   for (auto& [name, workers] : copies) {
-    std::erase_if(workers, [&routed = others[name]](const WorkerId& worker) {
+    std::erase_if(workers, [&routed = given.copies[name]](const WorkerId& worker) {
       return std::ranges::count(routed, worker) > 0;
     });
     std::ranges::sort(workers);
@@ -289,9 +305,9 @@ std::vector<Route> essential_routes(const Plan& plan, std::vector<Route> routes,
     const Partition* part = plan.find(route.partition);
     if (part == nullptr) return false;
     // Without copies, a further route of a replicated partition belongs to a quarantined worker.
-    const int replicas = part->replication.replicas;
+    const int replicas = part->replication.regular_holders();
     return seen[route.partition]++ >= replicas + std::ranges::count(helpers, route.partition) &&
-           (replicas == 1 || has_copies);
+           (replicas == 1 || has_copies || part->replication.has_reserves());
   });
   return routes;
 }
@@ -317,7 +333,13 @@ void add_whole_layers(const Plan& plan, const WorkerId& worker, const std::vecto
 
 Held held_by(const Plan& plan, const std::vector<Route>& routes,
              const std::vector<Device>& devices) {
-  return holdings_of(plan, routes, devices, {}).all();
+  const planning::Placement regular =
+      planning::without_reserves(plan, placement_of(routes, devices), devices);
+  Holdings held(devices);
+  for (const Partition& part : plan.partitions) {
+    for (const WorkerId& worker : planning::holders_of(regular, part.name)) held.add(part, worker);
+  }
+  return held.all();
 }
 
 }  // namespace hyps::manager

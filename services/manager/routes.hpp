@@ -32,6 +32,11 @@ bool is_too_large(const partition::Plan& plan, const std::vector<planning::Devic
 Routing route(const partition::Plan& plan, const std::vector<protocol::Route>& old,
               const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch);
 
+// Adds the replicas that vote only if the regular ones disagree. It comes after all other routes.
+void add_reserves(const partition::Plan& plan, const std::vector<protocol::Route>& old,
+                  const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
+                  Routing& routing);
+
 // For each of the plan's partitions that is not replicated as many further workers as it is in
 // `late`, where there are some with room; those that it had before, if they are still there.
 // Earlier entries get their workers first.
@@ -62,7 +67,7 @@ void add_whole_layers(const partition::Plan& plan, const WorkerId& worker,
                       const std::vector<planning::Device>& devices, const Held& held,
                       Epoch new_epoch, Routing& routing);
 
-// What these routes hold on each worker.
+// What these routes hold on each worker, apart from reserves.
 Held held_by(const partition::Plan& plan, const std::vector<protocol::Route>& routes,
              const std::vector<planning::Device>& devices);
 

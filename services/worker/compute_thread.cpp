@@ -86,8 +86,11 @@ bool is_corrupt(const Status& status) {
 }  // namespace
 
 ComputeThread::ComputeThread(std::unique_ptr<engine::Engine> engine, BundleCache& cache,
-                             std::function<void(Event)> post)
-    : engine_(std::move(engine)), cache_(cache), post_(std::move(post)) {
+                             std::function<void(Event)> post, Milliseconds check_period)
+    : engine_(std::move(engine)),
+      cache_(cache),
+      post_(std::move(post)),
+      check_period_(check_period) {
   thread_ = std::thread([this] { loop(); });
 }
 
@@ -116,7 +119,15 @@ void ComputeThread::loop() {
       images_.drop_unused();
       next_drop_ = Clock::now() + kKeepImages;
     }
-    const auto work = queue_.pop_until(waits_until_.value_or(next_drop_));
+    if (Clock::now() >= next_check_) {
+      const std::lock_guard alone(work_mutex_);
+      check_weights();
+    }
+    if (take_flip_request()) {
+      const std::lock_guard alone(work_mutex_);
+      flip_weight();
+    }
+    const auto work = queue_.pop_until(std::min(waits_until_.value_or(next_drop_), next_check_));
     if (!work) {
       if (!waits_until_ || Clock::now() < *waits_until_) continue;
       waits_until_.reset();
@@ -196,12 +207,61 @@ void ComputeThread::prefetch_after(Serial serial) {
   if (next->first != serial && next->second.runner) next->second.runner->prefetch();
 }
 
-Status ComputeThread::load_anew(Serial serial, const Error& why) {
+engine::WeightList ComputeThread::weights_of(Serial serial) const {
+  engine::WeightList weights;
+  if (const auto& runner = partitions_.at(serial).runner) runner->list_weights(weights);
+  if (twin_.serial == serial && twin_.runner) twin_.runner->list_weights(weights);
+  return weights;
+}
+
+void ComputeThread::check_weights() {
+  constexpr int kPauseOverDuration = 60;  // The checks take less than 2 % of the time.
+  constexpr Milliseconds kLongestPause{90'000};
+  Clock::duration duration{0};
+  for (auto& [serial, partition] : partitions_) {
+    const Clock::time_point began = Clock::now();
+    // Until a new partition has its Retain, it lists even the weights that will stream.
+    if (began - partition.checked_at < check_period_ / 2) continue;
+    const bool has_changed =
+        std::ranges::any_of(weights_of(serial), &engine::LoadedWeights::has_changed);
+    duration += Clock::now() - began;
+    if (!has_changed) {
+      partition.checked_at = began;
+      continue;
+    }
+    twin_ = {};
+    // If this fails, the next task tries again, and reports the error.
+    try {
+      (void)replace_weights(serial, "a weight has changed in memory");
+    } catch (const std::bad_alloc&) {
+      partition.runner.reset();
+    }
+  }
+  runtime::log_debug("weights.checked",
+                     {{"us", std::to_string(duration / std::chrono::microseconds(1))}});
+  next_check_ = Clock::now() + std::clamp<Clock::duration>(kPauseOverDuration * duration,
+                                                           check_period_, kLongestPause);
+}
+
+void ComputeThread::flip_weight() {
+  engine::WeightList weights;
+  for (const auto& [serial, partition] : partitions_)
+    std::ranges::copy(weights_of(serial), std::back_inserter(weights));
+  runtime::log_warn(flip_exponent_bit(weights) ? "weight.flipped" : "weight.not_flipped", {});
+}
+
+Status ComputeThread::replace_weights(Serial serial, const std::string& why) {
+  const Partition& partition = partitions_.at(serial);
+  runtime::log_error("weights.changed", {{"partition", partition.load.partition.partition.text},
+                                         {"why", why + "; the partition is loaded again"}});
+  post_(
+      WeightsChanged{serial, std::chrono::ceil<Milliseconds>(Clock::now() - partition.checked_at)});
+  return load_anew(serial);
+}
+
+Status ComputeThread::load_anew(Serial serial) {
   Partition& partition = partitions_.at(serial);
-  runtime::log_error("weights.changed",
-                     {{"partition", partition.load.partition.partition.text},
-                      {"why", why.message + ": the disk may be worn; the weights are rebuilt, and "
-                                            "results computed with them were discarded"}});
+  partition.checked_at = Clock::now();
   partition.runner.reset();
   mapped_.clear();  // it is not to be had from other tiles; those will notice for themselves
   auto runner = open_cached(partition.load, cache_, *engine_, mapped_, &images_);
@@ -231,10 +291,10 @@ Status ComputeThread::with_network(Serial serial, const std::function<Status(Run
     }
   }
   if (!network) network.lock();
-  if (runner == nullptr) HYPS_CHECK(load_anew(serial, {ErrorKind::corrupt, "it is not loaded"}));
+  if (runner == nullptr) HYPS_CHECK(load_anew(serial));
   const Status status = work(*runner);
   if (!is_corrupt(status)) return status;
-  HYPS_CHECK(load_anew(serial, status.error()));
+  HYPS_CHECK(replace_weights(serial, status.error().message + ", which may be worn"));
   return work(*runner);
 }
 

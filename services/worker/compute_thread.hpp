@@ -28,9 +28,11 @@ class ComputeThread final : public Computer {
  public:
   using Clock = std::chrono::steady_clock;
 
+  static constexpr Milliseconds kCheckPeriod{20'000};
+
   // `post` is called on either thread. The cache outlives this.
   ComputeThread(std::unique_ptr<engine::Engine> engine, BundleCache& cache,
-                std::function<void(Event)> post);
+                std::function<void(Event)> post, Milliseconds check_period = kCheckPeriod);
   ~ComputeThread() override;  // waits for the work going on
   ComputeThread(const ComputeThread&) = delete;
   ComputeThread& operator=(const ComputeThread&) = delete;
@@ -48,8 +50,13 @@ class ComputeThread final : public Computer {
   void work_on(const Wait& wait);
   void open_or_close_twin(const Compute& compute);
   void prefetch_after(Serial serial);
-  // Its weights have changed on the disk.
-  Status load_anew(Serial serial, const Error& why);
+  // These need the exclusive lock.
+  [[nodiscard]] engine::WeightList weights_of(Serial serial) const;
+  void check_weights();
+  void flip_weight();
+  // Reports that the partition's weights have changed, and loads it again.
+  Status replace_weights(Serial serial, const std::string& why);
+  Status load_anew(Serial serial);
   [[nodiscard]] bool compute_together(const Compute& compute);
   void compute_alone(const Compute& compute, const Compute::Item& item);
   [[nodiscard]] Result<std::vector<std::vector<Output>>> run(const Compute& compute,
@@ -68,7 +75,8 @@ class ComputeThread final : public Computer {
   struct Partition {
     Load load;
     std::unique_ptr<Runner> runner;
-    std::optional<std::uint64_t> retained;  // the last Retain's bytes
+    std::optional<std::uint64_t> retained;        // the last Retain's bytes
+    Clock::time_point checked_at = Clock::now();  // Its weights were intact then.
     Pairing pairing = {};
     std::shared_ptr<ImageStages> stages = {};  // They stay valid while the runner is replaced.
   };
@@ -88,6 +96,8 @@ class ComputeThread final : public Computer {
   SharedClock clock_;
   image::KeptImages images_;
   Clock::time_point next_drop_;  // When unused images are dropped next.
+  const Milliseconds check_period_;
+  Clock::time_point next_check_ = Clock::now() + check_period_;
   std::map<Serial, Partition> partitions_;
   MappedWeights mapped_;
   BoundedQueue<Work> queue_{kMaxWork};

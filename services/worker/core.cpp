@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/cluster/security/secure_digest.hpp"
 #include "common/plan/partition/regions.hpp"
 
 namespace hyps::worker {
@@ -20,6 +21,8 @@ constexpr Milliseconds kRetry{5000};   // a bundle that could not be fetched or 
 constexpr Milliseconds kInputSilence{5000};
 constexpr int kMaxSendsUnassigned = 4;
 constexpr int kMaxResendDoublings = 3;
+constexpr int kFaultReports = 10;
+constexpr Milliseconds kFaultMemory{600'000};  // For a hub that was away.
 
 std::string broken_of_task(const Task& task) {
   const bool complete = task.has_run && task.inputs.size() == task.wanted.size();
@@ -97,6 +100,8 @@ void Core::on(const HubOnline&) {
 void Core::say_hello() {
   last_hello_ = now_.steady;
   hub_reads_codes_ = false;
+  if (fault_.number > 0 && now_.steady - fault_found_at_ < kFaultMemory)
+    fault_reports_due_ = kFaultReports;
   publish(protocol::Hello{config_.info});
   publish(pace_);
   publish(protocol::GoesOn{});
@@ -118,7 +123,13 @@ protocol::Heartbeat Core::heartbeat() const {
 void Core::beat() {
   last_beat_ = now_.steady;
   if (!hub_reads_codes_) return publish(heartbeat());
-  publish(protocol::HealthReport{heartbeat(), partitions_.problems()});
+  protocol::HealthReport report{heartbeat(), partitions_.problems()};
+  if (connected_ && fault_reports_due_ > 0) {
+    --fault_reports_due_;
+    report.fault = fault_;
+    report.fault.intact_ms_ago = static_cast<std::uint64_t>((now_.steady - intact_at_).count());
+  }
+  publish(std::move(report));
 }
 
 void Core::pulse() {
@@ -160,7 +171,7 @@ void Core::on_message(const protocol::Assign& assign) {
     ++tasks_.counters().stale;
     return;
   }
-  add(partitions_.assign(assign.partitions));
+  add(partitions_.assign(assign.partitions, std::exchange(reserves_, 0)));
   drop_unassigned();
   log(Log::Level::info, "assigned", {{"partitions", std::to_string(assign.partitions.size())}});
   beat();
@@ -325,6 +336,18 @@ void Core::on(const ComputeFailed& event) {
   fail(*key, tasks_.find(*key)->epoch, event.code, event.message);
 }
 
+// Tiles share their weights, so one flipped bit may be found several times in a row.
+void Core::on(const WeightsChanged& event) {
+  const Partition* partition = partitions_.find(event.serial);
+  const Milliseconds intact_at = now_.steady - event.since_check;
+  if (partition == nullptr || (fault_.number > 0 && intact_at <= fault_found_at_)) return;
+  fault_ = {fault_.number + 1, partition->assigned.plan, partition->assigned.partition};
+  intact_at_ = intact_at;
+  fault_found_at_ = now_.steady;
+  fault_reports_due_ = kFaultReports;
+  beat();
+}
+
 // ---- results ----------------------------------------------------------------------------------
 
 void Core::send_results(const TaskKey& key, Task& task) {
@@ -335,6 +358,12 @@ void Core::send_results(const TaskKey& key, Task& task) {
   protocol::TaskDone done{
       key, task.epoch, {}, task.compute_us, task.load_us, protocol::digest_of_inputs(task.wanted)};
   for (const Output& output : task.outputs) done.outputs.push_back(output.ref);
+  if (std::ranges::count(task.kept, protocol::kSecureDigests) > 0) {
+    for (const auto& [ref, data] : task.outputs) {
+      done.outputs.push_back({std::string(protocol::kSecureDigests) + ref.tensor, 0,
+                              seal::secure_digest_of(data.bytes())});
+    }
+  }
   publish(std::move(done));
   if (task.digests_only) return;
   for (const Output& output : task.outputs) {
@@ -634,7 +663,7 @@ void Core::start_computing(Partition& partition, const Batch& batch) {
     log(Log::Level::debug, "computing.together",
         {{"partition", to_string(partition.key())}, {"images", std::to_string(batch.size())}});
   }
-  partitions_.touch(partition);
+  add(partitions_.begin_computing(partition));
   const Needs& needs = partition.needs;
   if (may_overlap(first, partition)) {
     compute.is_second = outstanding_ > 0;

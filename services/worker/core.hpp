@@ -57,10 +57,12 @@ class Core {
   void on(const LoadFailed& event);
   void on(const Computed& event);
   void on(const ComputeFailed& event);
+  void on(const WeightsChanged& event);
   void on(const Waited& event);
   void on(const Sent& event);
   void on(const Tick& event);
 
+  void on_message(const protocol::Reserves& reserves) { reserves_ = reserves.count; }
   void on_message(const protocol::Assign& assign);
   void on_message(const protocol::TaskAssignment& assignment);
   void on_message(const protocol::Run& run) { on_message(protocol::upgraded(run)); }
@@ -115,6 +117,7 @@ class Core {
   protocol::Pace pace_;
   Tasks tasks_;
   Partitions partitions_;
+  std::size_t reserves_ = 0;  // The number of reserves in the next Assign.
   bool connected_ = false;
   bool hub_reads_codes_ = false;          // It says so after each Hello.
   bool hub_reads_palettes_ = false;       // this one; the next one says so itself
@@ -129,6 +132,10 @@ class Core {
   Milliseconds last_hello_{0};
   Milliseconds last_beat_{0};
   Milliseconds last_pulse_{0};
+  protocol::WeightFault fault_;  // The latest one.
+  Milliseconds intact_at_{0};
+  Milliseconds fault_found_at_{0};
+  int fault_reports_due_ = 0;
   Counters reported_;
   Milliseconds last_report_{0};
   Now now_;          // of the step going on

@@ -92,6 +92,11 @@ struct ComputeFailed {
   protocol::FailureCode code = protocol::FailureCode::task_failed;
   std::string message;
 };
+// The partition has been loaded again, because one of its weights had changed.
+struct WeightsChanged {
+  Serial serial = 0;
+  Milliseconds since_check{0};  // The weights were still intact this long ago.
+};
 struct Waited {  // the time of a Wait is over
   std::uint64_t wait = 0;
 };
@@ -101,9 +106,10 @@ struct Sent {  // the last chunk is out (or the stream was given up)
 struct Tick {};  // a few times a second
 
 // Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
-struct Event : std::variant<Connected, Disconnected, HubOnline, TensorComing, TensorArrived,
-                            TensorLost, Received, Malformed, Measured, Fetched, FetchFailed, Loaded,
-                            LoadFailed, Computed, ComputeFailed, Waited, Sent, Tick> {
+struct Event
+    : std::variant<Connected, Disconnected, HubOnline, TensorComing, TensorArrived, TensorLost,
+                   Received, Malformed, Measured, Fetched, FetchFailed, Loaded, LoadFailed,
+                   Computed, ComputeFailed, WeightsChanged, Waited, Sent, Tick> {
   using variant::variant;
   Event(const Event& other);
   Event(Event&& other) noexcept;

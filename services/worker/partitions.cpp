@@ -101,7 +101,7 @@ Partition Partitions::make(const AssignedPartition& assigned) {
   return partition;
 }
 
-Effects Partitions::assign(const std::vector<AssignedPartition>& partitions) {
+Effects Partitions::assign(const std::vector<AssignedPartition>& partitions, std::size_t reserves) {
   Effects effects;
   Keep keep;
   std::map<PartitionKey, Partition> next;
@@ -113,6 +113,7 @@ Effects Partitions::assign(const std::vector<AssignedPartition>& partitions) {
     auto [now, is_new] = next.try_emplace(key, same ? had->second : make(assigned));
     if (!is_new) continue;
     now->second.order = next.size();
+    now->second.is_reserve = next.size() + reserves > partitions.size();
     now->second.assigned.epoch = assigned.epoch;
     if (now->second.state == PartitionState::refused) continue;
     keep.files.insert(keep.files.end(), assigned.files.begin(), assigned.files.end());
@@ -192,7 +193,7 @@ bool Partitions::on_loaded(const Loaded& loaded) {
   partition->retained = Partition::kAll;
   partition->refetches = 0;
   partition->problem.clear();
-  touch(*partition);
+  partition->last_used = ++uses_;
   return true;
 }
 
@@ -297,6 +298,12 @@ Partition* Partitions::preloadable() {
   return first;
 }
 
+Effects Partitions::begin_computing(Partition& partition) {
+  partition.last_used = ++uses_;
+  const Serial reserve = partition.is_reserve ? partition.serial : 0;
+  return std::exchange(running_reserve_, reserve) == reserve ? Effects() : retain();
+}
+
 std::vector<Partition*> Partitions::streaming() {
   std::vector<Partition*> found;
   for (auto& [key, partition] : partitions_) {
@@ -317,6 +324,7 @@ std::uint64_t Partitions::room_for(const std::vector<Partition*>& streaming) con
   for (const Partition* partition : streaming) {
     const Needs& needs = partition->needs;
     fixed += needs.weights - needs.streamable;
+    if (partition->is_reserve && partition->serial != running_reserve_) continue;
     activations = std::max(activations, needs.activations);
     inputs = std::max(inputs, less(needs.inputs, budget_.maps));
     outputs = std::max(outputs, less(needs.outputs, budget_.maps));

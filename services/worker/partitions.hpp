@@ -41,6 +41,7 @@ struct Partition {
   Serial serial = 0;
   std::size_t order = 0;  // in the Assign
   protocol::AssignedPartition assigned;
+  bool is_reserve = false;  // It has memory for activations only while it is in use.
   PartitionState state = PartitionState::fetching;
   std::uint64_t resident_bytes = 0;
   Needs needs;                      // once loaded
@@ -68,7 +69,9 @@ class Partitions {
   Partitions(MemoryBudget budget, Milliseconds retry) : budget_(budget), retry_(retry) {}
 
   // Takes over the whole set: keeps what stays, fetches what is new, unloads what is gone.
-  Effects assign(const std::vector<protocol::AssignedPartition>& partitions);
+  // The last ones may be reserves.
+  Effects assign(const std::vector<protocol::AssignedPartition>& partitions,
+                 std::size_t reserves = 0);
 
   [[nodiscard]] Partition* find(const PartitionKey& key);
   [[nodiscard]] Partition* find(Serial serial);
@@ -100,7 +103,8 @@ class Partitions {
   // Divides what room there is among the weights of those that stream: all stay resident if they
   // fit beside the largest activations, else those of the first partitions. Tells what changed.
   Effects retain();
-  void touch(Partition& partition) { partition.last_used = ++uses_; }
+  // Takes memory from the weights if a reserve is about to run, and returns it afterwards.
+  Effects begin_computing(Partition& partition);
 
   // For a heartbeat, with the entries that name an arithmetic (common/cluster/protocol/FORMAT.md).
   [[nodiscard]] std::vector<PartitionName> loaded_names() const;
@@ -124,6 +128,7 @@ class Partitions {
   std::map<PartitionKey, Partition> partitions_;
   Serial last_serial_ = 0;
   std::uint64_t uses_ = 0;
+  Serial running_reserve_ = 0;
 };
 
 }  // namespace hyps::worker

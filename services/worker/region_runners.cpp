@@ -86,6 +86,7 @@ class RegionRunner final : public Runner {
   }
   void keep_weights(std::size_t bytes) override { executable_->keep_weights(bytes); }
   void prefetch() override { executable_->prefetch(); }
+  void list_weights(engine::WeightList& list) const override { executable_->list_weights(list); }
   [[nodiscard]] std::string arithmetic() const override { return arithmetic_; }
   [[nodiscard]] const std::vector<cnn::Value>& inputs() const override { return inputs_; }
   [[nodiscard]] const std::vector<cnn::Value>& outputs() const override { return outputs_; }

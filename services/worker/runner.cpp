@@ -110,6 +110,7 @@ class GraphRunner final : public ManifestRunner {
   [[nodiscard]] engine::Footprint footprint() const override { return executable_->footprint(); }
   void keep_weights(std::size_t bytes) override { executable_->keep_weights(bytes); }
   void prefetch() override { executable_->prefetch(); }
+  void list_weights(engine::WeightList& list) const override { executable_->list_weights(list); }
   [[nodiscard]] std::string arithmetic() const override { return arithmetic_; }
   [[nodiscard]] std::shared_ptr<ImageStages> image_stages() const override { return stages_; }
   Result<std::vector<cnn::Tensor>> run_shaped(const cnn::Tensor& input) override {
@@ -159,6 +160,10 @@ class ReusingRunner final : public Runner {
     reusing_->keep_weights(bytes);
   }
   void prefetch() override { reusing_->prefetch(); }
+  void list_weights(engine::WeightList& list) const override {
+    plain_->list_weights(list);
+    reusing_->list_weights(list);
+  }
   [[nodiscard]] const std::vector<cnn::Value>& inputs() const override { return plain_->inputs(); }
   [[nodiscard]] const std::vector<cnn::Value>& outputs() const override {
     return plain_->outputs();

@@ -32,6 +32,7 @@ class Runner {
   [[nodiscard]] virtual bool gains_from_batches() const { return false; }
   virtual void keep_weights(std::size_t /*bytes*/) {}
   virtual void prefetch() {}
+  virtual void list_weights(engine::WeightList& /*list*/) const {}
   [[nodiscard]] virtual const std::vector<cnn::Value>& inputs() const = 0;
   [[nodiscard]] virtual const std::vector<cnn::Value>& outputs() const = 0;
   // A run may be given these after inputs(): a tile all or none, and a join any first ones.

@@ -23,8 +23,8 @@ NETWORKS = {"DETR": ["detr/model.onnx", "--input", "1x3x480x864"],
             "VGG16": ["vgg16.onnx"]}
 # Each has a network, the devices, a worker's MB, the load and the target speedup.
 CASES = [("DETR", 2, 160, "stream", "–"), ("DETR", 4, 160, "stream", "–"),
-         ("DETR", 6, 160, "stream", 4.3), ("DETR", 4, 160, "three replicas", "–"),
-         ("DETR", 6, 160, "three replicas", 1.4), ("DETR", 6, 700, "one image", 2.0),
+         ("DETR", 6, 160, "stream", 4.3), ("DETR", 4, 160, "three replicas", 1.2),
+         ("DETR", 6, 160, "three replicas", 2.2), ("DETR", 6, 700, "one image", 2.0),
          ("ViT-B", 6, 160, "stream", 4.5), ("VGG16", 6, 256, "stream", 4.6),
          ("ResNet-50", 6, 64, "stream", 3)]
 

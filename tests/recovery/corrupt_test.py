@@ -7,7 +7,7 @@ import unittest
 from sites import BIN, ROOT, SHAPES, STAR, Installation, eventually, save_street, status
 
 TRAFFIC, STREET = ROOT / "models/traffic.onnx", "street.jpg"
-WORKERS = "w1", "w2", "w3"
+WORKERS = "w1", "w2", "w3", "w4"
 STEPS = ["ingest", "network", "report"]
 CORRUPT_NETWORK = 52  # The signal in services/worker/corruption.hpp.
 MODELS = {
@@ -26,7 +26,7 @@ class Corruption(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         site = cls.site = cls.enterClassContext(Installation())
-        up = site.spawn("up", BIN / "hyps", "up", "--workers", "3", "--dir", "cluster",
+        up = site.spawn("up", BIN / "hyps", "up", "--workers", "4", "--dir", "cluster",
                         "--port", str(site.port))
         site.callback(up.wait)
         site.callback(up.terminate)
@@ -44,25 +44,47 @@ class Corruption(unittest.TestCase):
             "--jobs", "1", "--watch", "1", "-o", "json", code=code))
 
     def test_each_kind_of_step_is_outvoted(self):
-        site, turns = self.site, itertools.cycle(WORKERS)
+        replicas = itertools.cycle("32")
         for model, (options, image, steps) in MODELS.items():
-            site.hyps("deploy", *options, "--name", model, "--replicas", "3")
-            self.assertNotIn("no vote", site.hyps("get", "status"))
-            [right] = site.json("infer", "--model", model, image)
-            self.assertTrue(right.get("top") or right["detections"])
+            for count in "32" if IS_LONG else next(replicas):
+                self.site.hyps("deploy", *options, "--name", model, "--replicas", count)
+                self.assertNotIn("no vote", self.site.hyps("get", "status"))
+                for turn, step in enumerate(steps):
+                    holders = self.holders(model, step)
+                    for worker in WORKERS if IS_LONG else [holders[turn % len(holders)]]:
+                        self.check_outvoted(worker, step, model, image)
 
-            def caught():
-                [result] = site.json("infer", "--model", model, image)
+    def holders(self, model, step):
+        rows = self.site.json("get", "partitions")["partitions"]
+        return sorted({row["worker"] for row in rows if row["model"] == model and step == (
+            row["kind"] if row["kind"] in ("ingest", "join", "report") else "network")})
+
+    def check_outvoted(self, worker, step, model, image):
+        site = self.site
+        [right] = site.json("infer", "--model", model, image)
+        self.assertTrue(right.get("top") or right["detections"])
+
+        def caught():
+            for result in site.json("infer", "--model", model, *[image] * 4):
                 for key in "top", "detections", "corrupted":
                     self.assertEqual(result.get(key), right.get(key))
-                return status(site)["workers_quarantined"]
-            for step in steps:
-                for worker in WORKERS if IS_LONG else [next(turns)]:
-                    report = self.corrupt(worker, step, model, image)
-                    self.assertEqual(eventually(caught), [worker])
-                    print(model, step, worker, {key: report[key] for key in (
-                        "answered", "wrong", "outvoted", "quarantined", "published_once")})
-                    self.heal(model, image)
+            return status(site)["workers_quarantined"]
+        is_holder = worker in self.holders(model, step)
+        report = self.corrupt(worker, step, model, image)
+        self.assertEqual(eventually(caught) if is_holder else caught() or [worker], [worker])
+        print(model, step, worker, {key: report[key] for key in (
+            "answered", "failed", "wrong", "outvoted", "quarantined", "published_once")})
+        self.heal(model, image)
+
+    def test_a_worker_finds_a_flipped_bit_without_replicas(self):
+        site = self.site
+        site.hyps("deploy", SHAPES, "--name", "alone", "--objective", "devices")
+        [right] = site.json("infer", "--model", "alone", STAR)
+        worker = self.holders("alone", "network")[0]
+        self.assertIn(f"{worker} has found the changed weight", site.hyps(
+            "chaos", "corrupt", worker, "--step", "weight", "--no-jobs", "--watch", "0"))
+        self.assertRegex(site.hyps("get", "incidents"), r"results\s+since\s+20\d\d-")
+        self.assertEqual(site.json("infer", "--model", "alone", STAR)[0]["top"], right["top"])
 
     def test_a_bad_image_fails_its_job_and_accuses_nobody(self):
         self.site.hyps("deploy", SHAPES, "--name", "voted", "--replicas", "3")

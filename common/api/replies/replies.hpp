@@ -38,6 +38,7 @@ struct Worker {
   std::int64_t done = 0;
   Reputation reputation{};
   std::vector<Problem> problems{};
+  std::uint64_t weight_faults = 0;
   void upgrade();
   [[nodiscard]] bool can(const char* what) const {
     return std::ranges::count(capabilities, what) > 0;
@@ -46,7 +47,8 @@ struct Worker {
   HYPS_KEYS(id, zone, isa, arithmetic, machine, problem, online, draining, sources, capabilities,
             loaded, assigned, cores, memory_bytes, resident_bytes, arriving_bytes_per_s, tasks,
             link_out_bytes_per_s, link_in_bytes_per_s, round_trip_ms, slowdown, gflops,
-            part_of_machine, compute_ms, model_gflops, done, reputation, kIfSet, slow, problems)
+            part_of_machine, compute_ms, model_gflops, done, reputation, kIfSet, slow, problems,
+            weight_faults)
 };
 
 struct Verdict {
@@ -122,7 +124,8 @@ struct Requested {
   std::string objective{}, strategy{}, pin{}, forbid{}, tiers{};
   Json replication{};
   bool own_plan = false;
-  HYPS_KEYS(objective, strategy, pin, forbid, tiers, replication, own_plan)
+  std::optional<bool> all_replicas{};  // A hub before 0.7.0 omits it, and always asks all.
+  HYPS_KEYS(objective, strategy, pin, forbid, tiers, replication, own_plan, all_replicas)
 };
 
 struct ModelDetails : Model {

@@ -10,7 +10,7 @@ Capabilities worker_capabilities() {
   return {{capability::kPicture, capability::kKeptResults, capability::kChaining,
            capability::kPalettes, capability::kFusion, capability::kResidentOutputs,
            capability::kAssignments, capability::kRegions, capability::kLargeModels,
-           capability::kFailureCodes}};
+           capability::kFailureCodes, capability::kQuorums}};
 }
 
 Capabilities hub_capabilities() {
@@ -18,7 +18,7 @@ Capabilities hub_capabilities() {
            capability::kModelOptions, capability::kGateways, capability::kOverlaps,
            capability::kLevels, capability::kOffers, capability::kFp16, capability::kEvents,
            capability::kRegions, capability::kLargeModels, capability::kAccelerators,
-           capability::kSplitStreams, capability::kFailureCodes}};
+           capability::kSplitStreams, capability::kFailureCodes, capability::kQuorums}};
 }
 
 }  // namespace hyps::protocol

@@ -21,6 +21,8 @@ inline constexpr const char* kPalettes = "palettes";  // Reads palette-compresse
 inline constexpr const char* kRegions = "regions";    // Runs plans with windows and crops.
 // The worker sends HealthReport and TaskFailure once the hub has replied with its Capabilities.
 inline constexpr const char* kFailureCodes = "failure-codes";
+// A hub asks only a quorum of replicas. A worker accepts Reserves, and gives secure digests.
+inline constexpr const char* kQuorums = "quorums";
 // A worker has fp16 arithmetic. A hub keeps ModelOptions::fp16.
 inline constexpr const char* kFp16 = "fp16";
 // Hubs:

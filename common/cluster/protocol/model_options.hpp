@@ -20,6 +20,7 @@ struct ModelOptions {
   bool int8 = false;         // The client has rounded all quantised activations.
   bool scaled_jpeg = false;  // The setting `jpeg: scaled`, which earlier managers would refuse.
   bool short_results = false;
+  bool all_replicas = false;  // Every replica computes each task, and not only a quorum.
   // Planning constraints, in the syntax of the command line. Empty strings constrain nothing.
   std::string strategy = {};
   std::string pins = {};

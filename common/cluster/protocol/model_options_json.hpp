@@ -10,6 +10,7 @@ namespace hyps::protocol {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelOptions, keep_newest, half_weights, any_zone,
                                                 durable, fixed_objective, copies, fp16, int8,
                                                 scaled_jpeg, strategy, pins, forbidden, tiers,
-                                                windows, then, max_crops, short_results)
+                                                windows, then, max_crops, short_results,
+                                                all_replicas)
 
 }  // namespace hyps::protocol

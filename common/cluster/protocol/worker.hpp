@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/digest.hpp"
@@ -82,16 +83,34 @@ struct WorkerProblem {
   }
 };
 
+// The worker has found that a loaded weight had changed, and has loaded the partition again.
+struct WeightFault {
+  std::uint64_t number = 0;  // It counts the faults of this process. There is none if it is 0.
+  PlanId plan = {};
+  PartitionName partition = {};
+  std::uint64_t intact_ms_ago = 0;  // The results since then are in doubt.
+  bool operator==(const WeightFault&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(number, plan, partition, intact_ms_ago);
+  }
+};
+
 // Replaces Heartbeat on the main connection, for hubs that have capability::kFailureCodes.
 struct HealthReport {
   Heartbeat heartbeat;
   std::vector<WorkerProblem> problems;
+  WeightFault fault = {};  // Several reports repeat it, because any may be lost.
   bool operator==(const HealthReport&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(heartbeat, problems);
+    a(heartbeat, problems, fault);
   }
 };
+
+// If a step's `kept` has this name, its TaskDone also lists each output's secure digest, under the
+// output's name with this prefix (FORMAT.md, "Task assignments").
+inline constexpr std::string_view kSecureDigests = "@secure/";
 
 // The outputs travel as Chunk streams of the same task; order between them and this is free.
 struct TaskDone {
@@ -217,6 +236,17 @@ struct Assign {
   template <typename A>
   void serialize(A& a) {
     a(incarnation, partitions);
+  }
+};
+
+// It precedes an Assign, whose last partitions are reserves. They rarely run, and so get only the
+// memory that the others leave.
+struct Reserves {
+  std::uint32_t count = 0;
+  bool operator==(const Reserves&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(count);
   }
 };
 

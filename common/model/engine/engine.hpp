@@ -11,6 +11,7 @@
 
 #include "common/base/result.hpp"
 #include "common/model/cnn/graph.hpp"
+#include "common/model/engine/loaded_weights.hpp"
 #include "common/model/engine/packed_file.hpp"
 
 namespace hyps::engine {
@@ -44,6 +45,8 @@ class Executable {
   virtual void keep_weights(std::size_t /*bytes*/) {}
   // Begins reading the weights that a run needs first, without waiting.
   virtual void prefetch() {}
+  // Appends the weights that stay in memory between runs. They are valid until the next call.
+  virtual void list_weights(WeightList& /*list*/) const {}
 
   [[nodiscard]] std::size_t resident_bytes() const {
     return footprint().weights + footprint().activations;

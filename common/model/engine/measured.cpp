@@ -52,6 +52,7 @@ class TwoPartExecutable : public Executable {
   }
   void keep_weights(std::size_t bytes) override { first_->keep_weights(bytes); }
   void prefetch() override { first_->prefetch(); }
+  void list_weights(WeightList& list) const override { first_->list_weights(list); }
 
  private:
   Result<Tensors> finish(const Tensors& between) {

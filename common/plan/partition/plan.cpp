@@ -102,6 +102,11 @@ void replicate(Plan& plan, const Replication& replication) {
   }
 }
 
+void ask_all_replicas(Plan& plan) {
+  for (Partition& partition : plan.partitions)
+    partition.replication = partition.replication.asking_all();
+}
+
 const Partition* first_voted(const Plan& plan) {
   const auto found = std::ranges::find_if(plan.partitions, [](const Partition& partition) {
     return has_layers(partition.kind) && partition.replication.votes();
@@ -112,7 +117,9 @@ const Partition* first_voted(const Plan& plan) {
 Replication step_replication(const Plan& plan) {
   const Partition* voted = first_voted(plan);
   if (voted == nullptr) return {};
-  return {Replication::Mode::majority, voted->replication.replicas, voted->replication.quorum};
+  Replication steps = voted->replication;
+  if (steps.mode == Replication::Mode::first) steps.mode = Replication::Mode::all;
+  return steps;
 }
 
 namespace {

@@ -110,6 +110,8 @@ void add_picture(Plan& plan, const cnn::Value& picture);
 
 // Every partition of layers gets it. Plan JSON has no replicas of the other steps.
 void replicate(Plan& plan, const Replication& replication);
+// Changes the mode `majority` to `all`, which leaves the plan's JSON and ID as they are.
+void ask_all_replicas(Plan& plan);
 // The first partition of layers that is voted on, or null.
 const Partition* first_voted(const Plan& plan);
 // The replicas that ingest, joins and report need, so that no single worker decides a voted result.

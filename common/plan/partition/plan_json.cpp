@@ -32,7 +32,8 @@ Json to_json(const std::vector<cnn::Value>& values) {
 }
 
 Json replication_json(const Replication& replication) {
-  return {{"mode", to_string(replication.mode)},
+  using enum Replication::Mode;
+  return {{"mode", to_string(replication.mode == all ? majority : replication.mode)},
           {"replicas", replication.replicas},
           {"quorum", replication.quorum}};
 }

@@ -12,6 +12,8 @@ const char* to_string(Replication::Mode mode) {
       return "first";
     case Replication::Mode::standby:
       return "standby";
+    case Replication::Mode::all:
+      return "all";
   }
   return "majority";
 }

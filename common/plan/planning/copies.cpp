@@ -6,7 +6,6 @@
 #include "common/plan/planning/holdings.hpp"
 #include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/policy.hpp"
-#include "common/plan/planning/stream.hpp"
 #include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
@@ -19,7 +18,7 @@ struct CopySet {
   bool can_grow = true;
 
   [[nodiscard]] double work_per_copy() const {
-    return runs_per_image(part) * work_of(part) / static_cast<double>(workers.size());
+    return part.replication.runs() * work_of(part) / static_cast<double>(workers.size());
   }
 };
 
@@ -29,11 +28,8 @@ std::vector<CopySet> copy_sets_of(const partition::Plan& plan, const Placement& 
     const bool is_voted_network = part.replication.votes() && partition::has_layers(part.kind);
     sets.push_back({part,
                     {part.name},
-                    {placement.worker_of.at(part.name)},
+                    holders_of(placement, part.name),
                     part.worker.empty() && (part.replication.replicas == 1 || is_voted_network)});
-    if (const auto given = placement.copies.find(part.name); given != placement.copies.end()) {
-      std::ranges::copy(given->second, std::back_inserter(sets.back().workers));
-    }
   }
   if (!is_fused(plan, placement)) return sets;
   return {{partition::fuse(plan),
@@ -73,6 +69,15 @@ const Device* best_host(const CopySet& set, const std::vector<Device>& devices,
 
 }  // namespace
 
+std::vector<WorkerId> holders_of(const Placement& placement, const PartitionName& partition) {
+  std::vector<WorkerId> holders;
+  if (const auto first = placement.worker_of.find(partition); first != placement.worker_of.end())
+    holders.push_back(first->second);
+  if (const auto others = placement.copies.find(partition); others != placement.copies.end())
+    holders.insert(holders.end(), others->second.begin(), others->second.end());
+  return holders;
+}
+
 bool is_fused(const partition::Plan& plan, const Placement& placement) {
   const auto& workers = placement.worker_of;
   return partition::is_fusable(plan) && workers.size() == plan.partitions.size() &&
@@ -89,7 +94,7 @@ Placement with_copies(const partition::Plan& plan, Placement placement,
   double total_work = 0;
   for (const CopySet& set : sets) {
     for (const WorkerId& worker : set.workers) holdings.add(set.part, worker);
-    total_work += runs_per_image(set.part) * work_of(set.part);
+    total_work += set.part.replication.runs() * work_of(set.part);
   }
   const double target_work =
       total_work / (tuning::kOverprovisioning * static_cast<double>(devices.size()));

@@ -7,6 +7,9 @@ namespace hyps::planning {
 
 using WorkersByPartition = std::map<PartitionName, std::vector<WorkerId>>;
 
+// The partition's worker, followed by its replicas and copies.
+std::vector<WorkerId> holders_of(const Placement& placement, const PartitionName& partition);
+
 // Whether one worker holds the whole plan, and so runs each image as one fused task.
 bool is_fused(const partition::Plan& plan, const Placement& placement);
 

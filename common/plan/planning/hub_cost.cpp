@@ -45,7 +45,7 @@ double hub_cpu_s(const partition::Plan& plan, bool fused, const Device& any) {
   double bytes = any.picture_bytes;
   for (const auto& part : plan.partitions) {
     if (fused) break;
-    tasks += runs_per_image(part);
+    tasks += part.replication.runs();
     for (const auto& output : part.outputs) bytes += static_cast<double>(output.bytes());
   }
   return (tasks * tuning::kHubSecondsPerTask + bytes * tuning::kHubSecondsPerByte) *
@@ -76,7 +76,7 @@ HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
     };
     for (const auto& input : part.inputs) {
       if (present.emplace(device.id, input.name).second)
-        out_s += runs_per_image(part) * link_s(input, byte.arriving_s);
+        out_s += part.replication.runs() * link_s(input, byte.arriving_s);
     }
     if (fused) break;
     for (const auto& output : part.outputs) {

@@ -119,9 +119,9 @@ Strategy strategy_named(const std::string& name);
 struct Wishes {
   std::map<std::string, WorkerId> pins;                  // layer → who has it
   std::vector<std::pair<WorkerId, WorkerId>> forbidden;  // who gives no feature map to whom
-  WorkerId end;      // of two tiers; empty: the slowest in the safe zone
-  WorkerId edge;     // empty: the fastest other one
-  int replicas = 1;  // The plan will be replicated on this many devices.
+  WorkerId end;                             // of two tiers; empty: the slowest in the safe zone
+  WorkerId edge;                            // empty: the fastest other one
+  partition::Replication replication = {};  // The plan will be replicated in this way.
 
   [[nodiscard]] bool bind() const { return !pins.empty() || !forbidden.empty(); }
 };
@@ -172,20 +172,6 @@ struct Placement {
 Placement place(const partition::Plan& plan, const std::vector<Device>& devices,
                 const std::map<PartitionName, WorkerId>& previous,
                 const std::map<WorkerId, std::int64_t>& held);
-
-// The further copies of replicated partitions, by partition: which devices hold one besides the one
-// in `placement`. Never two of a partition on one device, nor on one machine while there is room on
-// another. A copy stays where `previous` has it; on
-// a device in quarantine it stays too, but does not count, so another one is added. New ones go
-// where most memory is free. What finds no device is told.
-struct Replicas {
-  std::map<PartitionName, std::vector<WorkerId>> workers_of;
-  std::vector<Unplaced> unplaced;
-};
-Replicas place_replicas(const partition::Plan& plan, const std::vector<Device>& devices,
-                        const Placement& placement,
-                        const std::map<PartitionName, std::vector<WorkerId>>& previous,
-                        const std::map<WorkerId, std::int64_t>& held);
 
 struct Link {
   double bytes_per_second = 12.5e6;  // 100 Mbit/s; of devices whose own is not known

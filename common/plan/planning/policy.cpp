@@ -6,6 +6,7 @@
 #include "common/plan/partition/regions.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/replicas.hpp"
 
 namespace hyps::planning {
 
@@ -98,10 +99,10 @@ bool is_allowed(const partition::Partition& part, const Device& device) {
 
 Placement place_alone(const partition::Plan& plan, const std::vector<Device>& devices,
                       const Deployment& deployment) {
-  Placement placement = place(plan, devices, {}, {});
-  placement.copies = place_replicas(plan, devices, placement, {}, {}).workers_of;
-  if (!policy_for(plan, deployment).has_copies) return placement;
-  return with_copies(plan, std::move(placement), devices);
+  Placement placement = with_replicas(plan, place(plan, devices, {}, {}), devices);
+  if (policy_for(plan, deployment).has_copies)
+    placement = with_copies(plan, std::move(placement), devices);
+  return with_reserves(plan, std::move(placement), devices);
 }
 
 }  // namespace hyps::planning

@@ -17,6 +17,8 @@ struct Deployment {
   bool has_split_streams = true;
   // Votes or spot checks compare results that may come from different decoders.
   bool compares_decoders = false;
+  // The user wants the mode `all`, or the hub knows no other meaning of `majority`.
+  bool asks_all_replicas = false;
 };
 
 // The features that a worker needs for a partition, or for the safe zone of a plan.
@@ -65,7 +67,7 @@ inline bool is_eligible(const partition::Partition& part, const Device& device) 
 // Whether only its memory could keep the device from being eligible.
 bool is_allowed(const partition::Partition& part, const Device& device);
 
-// Where the plan runs in an empty cluster, with its replicas and copies.
+// Where the plan runs in an empty cluster, with its replicas, copies and reserves.
 Placement place_alone(const partition::Plan& plan, const std::vector<Device>& devices,
                       const Deployment& deployment = {});
 

@@ -7,6 +7,7 @@
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/holdings.hpp"
 #include "common/plan/planning/hub_cost.hpp"
+#include "common/plan/planning/replicas.hpp"
 #include "common/plan/planning/speed.hpp"
 #include "common/plan/planning/tuning.hpp"
 
@@ -43,7 +44,7 @@ void share_work(SharedTask& task, std::vector<double>& busy) {
   };
   for (int i = 0; i < kBisections; ++i) {
     const double level = (low + high) / 2;
-    (fill_to(level) < runs_per_image(task.part) ? low : high) = level;
+    (fill_to(level) < task.part.replication.runs() ? low : high) = level;
   }
   fill_to(high);
   for (const Holder& holder : task.holders) busy[holder.device] += holder.share * holder.seconds;
@@ -87,9 +88,10 @@ void set_times(std::vector<SharedTask>& tasks, const std::vector<Device>& device
 
 }  // namespace
 
-StreamForecast forecast_stream(const partition::Plan& plan, const Placement& placement,
+StreamForecast forecast_stream(const partition::Plan& plan, const Placement& given,
                                const std::vector<Device>& devices, const Link& link) {
   constexpr int kPasses = 16;  // Tasks with common holders take turns until their shares settle.
+  const Placement placement = without_reserves(plan, given, devices);
   const bool fused = is_fused(plan, placement);
   std::vector<SharedTask> tasks;
   for (const auto& part : plan.partitions) {

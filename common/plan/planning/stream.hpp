@@ -10,12 +10,8 @@ struct StreamForecast {
   std::string bottleneck{};  // Such as "worker w2" or "the hub's disk".
   double written_bytes = 0;  // For each image of a durable model.
 };
-// The placement's copies include the replicas.
+// The placement's copies include the replicas and their reserves.
 StreamForecast forecast_stream(const partition::Plan& plan, const Placement& placement,
                                const std::vector<Device>& devices, const Link& link = {});
-
-inline int runs_per_image(const partition::Partition& part) {
-  return part.replication.votes() ? part.replication.replicas : 1;
-}
 
 }  // namespace hyps::planning

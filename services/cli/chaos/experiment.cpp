@@ -93,6 +93,7 @@ Status Experiment::learn(Milliseconds time) {
   Summary before;
   read_reputations(before);
   outvoted_before_ = before.outvoted;
+  weight_faults_before_ = count_weight_faults();
   return {};
 }
 
@@ -109,7 +110,9 @@ Status Experiment::begin(const Fault& fault) {
     const auto& steps = worker::kCorruptibleSteps;
     const auto step = static_cast<int>(std::ranges::find(steps, fault.step) - steps.begin());
     HYPS_CHECK(nodes_->signal(fault.node, worker::kFirstCorruptionSignal + step));
-    timeline_.note(at_ms, fault.node + " computes wrongly");
+    timeline_.note(at_ms,
+                   fault.node + (fault.step == worker::kOneWeight ? " flips a bit of a weight"
+                                                                  : " computes wrongly"));
   } else {
     HYPS_CHECK(nodes_->slow(fault.node, fault.percent));
     timeline_.note(at_ms, fmt::format("{} slowed to {} %", fault.node, fault.percent));
@@ -141,6 +144,25 @@ Status Experiment::end(bool revive) {
 void Experiment::work_for(Milliseconds time) {
   pump(now_ms() + static_cast<double>(time.count()));
   worked_until_ms_ = now_ms();
+}
+
+void Experiment::await_self_check(const std::string& node, Milliseconds patience) {
+  const double until_ms = now_ms() + static_cast<double>(patience.count());
+  while (now_ms() < until_ms && !runtime::stop_requested().load()) {
+    work_for(Milliseconds(500));
+    if (count_weight_faults() > weight_faults_before_)
+      return timeline_.note(now_ms(), node + " has found the changed weight, and loaded it again");
+  }
+  timeline_.note(
+      now_ms(), node + " has reported nothing; `hyps get partitions` shows whether it has weights");
+}
+
+std::uint64_t Experiment::count_weight_faults() {
+  const auto workers = reply::list<reply::Worker>(*client_);
+  if (!workers) return 0;
+  std::uint64_t count = 0;
+  for (const auto& worker : *workers) count += worker.weight_faults;
+  return count;
 }
 
 void Experiment::finish(Milliseconds patience) {

@@ -46,6 +46,8 @@ class Experiment {
   Status end(bool revive);
   void work_for(Milliseconds time);
   // No new jobs until all are answered, or the time is up.
+  // Goes on until a worker has found a changed weight.
+  void await_self_check(const std::string& node, Milliseconds patience);
   void finish(Milliseconds patience);
 
   [[nodiscard]] const ChaosTimeline& timeline() const { return timeline_; }
@@ -71,6 +73,7 @@ class Experiment {
   Status connect_plain_clients(const Cli& cli);
   [[nodiscard]] double now_ms() const;
   void ask();
+  std::uint64_t count_weight_faults();
   void read_reputations(Summary& summary);
   void publish_once_if_due();
   void take_plain_results();
@@ -93,6 +96,7 @@ class Experiment {
   double ask_again_ms_ = 0;
   double publish_once_ms_ = 0;
   std::int64_t outvoted_before_ = 0;
+  std::uint64_t weight_faults_before_ = 0;
   double learned_from_ms_ = 0;
   std::optional<double> harm_ms_;  // the first fault's time
   double worked_until_ms_ = 0;     // while jobs came

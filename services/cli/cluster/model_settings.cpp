@@ -97,12 +97,13 @@ std::vector<std::pair<std::string, SettingTable>> sections_of(DeployOptions& opt
           .since(7)};
   const SettingTable redundancy{
       Setting("replicas", &options.replication.replicas,
-              "Number of workers that compute each partition").between(1, partition::kMaxReplicas),
+              "Number of workers that can vote on each partition").between(1, partition::kMaxReplicas),
       Setting("quorum", &options.replication.quorum,
               "Number of replicas that must agree [a majority]"),
-      Setting("replica_mode", &options.replica_mode, "majority waits for a quorum; first forwards "
-              "the first result and checks it afterwards; standby keeps replicas for failover, "
-              "without voting").one_of({"majority", "first", "standby"}),
+      Setting("replica_mode", &options.replica_mode, "majority asks a quorum, and more replicas if "
+              "it disagrees; all asks every replica at once; first forwards the first result and "
+              "checks it afterwards; standby keeps replicas for failover, without voting")
+          .one_of({"majority", "all", "first", "standby"}),
       Setting("known", &options.known, "Test image for spot checks, which find workers that return "
               "wrong results", kPath | kExisting)};
   const SettingTable cut = settings_of(options.cut);
@@ -130,7 +131,7 @@ Status set_values(const Setting& row, const Texts& values) {
 Result<partition::Replication> replication_of(const DeployOptions& options) {
   using Mode = partition::Replication::Mode;
   partition::Replication replication = options.replication;
-  for (const Mode mode : {Mode::majority, Mode::first, Mode::standby}) {
+  for (const Mode mode : {Mode::majority, Mode::all, Mode::first, Mode::standby}) {
     if (options.replica_mode == partition::to_string(mode)) replication.mode = mode;
   }
   if (replication.quorum == 0) {
@@ -152,6 +153,7 @@ protocol::ModelOptions model_options(const DeployOptions& given, const Model& mo
       .int8 = given.files.precision == "int8",
       .scaled_jpeg = model.preprocess.scales_jpeg,
       .short_results = given.short_results,
+      .all_replicas = given.replica_mode == "all" && given.replication.replicas > 1,
       .windows = given.pipeline.windows_of(model),
       .then = given.pipeline.then,
       .max_crops = given.pipeline.max_crops};
@@ -177,6 +179,7 @@ void correct(DeployOptions& options, const reply::ModelDetails& model) {
   auto actual = partition::Replication();
   if (const auto& asked = model.requested) {
     if (const auto one = partition::replication_from_json(dump(asked->replication))) actual = *one;
+    if (asked->all_replicas.value_or(false)) actual = actual.asking_all();
     CutOptions& cut = options.cut;
     if (!asked->own_plan && cut.given()) cut = {};
     if (!model.fast) cut.objective = asked->objective;  // --fast implies one.

@@ -147,12 +147,14 @@ Result<int> run_one(const Cli& cli, ChaosOptions options) {
   HYPS_TRY(const auto experiment, Experiment::make(cli, std::move(nodes), options.experiment));
   HYPS_CHECK(experiment->learn(kLearnTime));
   HYPS_CHECK(experiment->begin(options.fault));
+  const bool flips_bit = corrupts && options.fault.step == worker::kOneWeight;
+  if (flips_bit) experiment->await_self_check(node, 2 * kPatience);
   experiment->work_for(ms_of(options.seconds));
-  HYPS_CHECK(experiment->end(options.seconds > 0));
+  HYPS_CHECK(experiment->end(options.seconds > 0 && !flips_bit));
   experiment->work_for(ms_of(options.watch_seconds));
   experiment->finish(kPatience);
   auto code = report(cli, *experiment, !options.experiment.no_jobs);
-  if (corrupts && options.seconds == 0 && !cli.json())
+  if (corrupts && !flips_bit && options.seconds == 0 && !cli.json())
     fmt::print("\n{} computes wrongly until you run `hyps chaos heal`.\n", node);
   return code;
 }
@@ -245,7 +247,9 @@ void add_deeds(const Arguments& chaos, Cli& cli, const std::shared_ptr<ChaosOpti
            "Pause a node with SIGSTOP or `docker pause`, then resume it", 5, "Duration [5]");
   add_deed(chaos, cli, options, "corrupt", "Make a worker compute wrongly", 0,
            "Duration [until `hyps chaos heal`]")
-      .option("--step", &options->fault.step, "Kind of step to corrupt")
+      .option("--step", &options->fault.step,
+              "Kind of step to corrupt; weight flips one bit of a loaded weight, and waits until "
+              "the worker notices")
       .one_of(std::vector<std::string>(worker::kCorruptibleSteps.begin(),
                                        worker::kCorruptibleSteps.end()))
       .show_default();

@@ -71,7 +71,9 @@ Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions
                : "some settings are a guess; `hyps inspect` on the model's file names them";
   fmt::print("{}", cli.json() ? json.dump(2) + "\n" : plain_text(json));
   if (cli.json() || model.plan_json.empty()) return kOk;
-  HYPS_TRY(const auto plan, partition::plan_from_json(model.plan_json.dump()));
+  HYPS_TRY(auto plan, partition::plan_from_json(model.plan_json.dump()));
+  if (!model.requested || model.requested->all_replicas.value_or(true))
+    partition::ask_all_replicas(plan);
   HYPS_TRY(const auto partitions, reply::list<reply::Copy>(client, options.name));
   fmt::print("\n{}\n{}", partition::to_table(plan), shown(partitions));
   if (!model.feature_maps.empty()) fmt::print("\n{}", shown(model.feature_maps));

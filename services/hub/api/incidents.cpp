@@ -250,6 +250,10 @@ void Incidents::take(const Notice& notice) {
   const WorkerId& id = notice.worker;
   if (notice.kind == refused)
     return count_lost_images(protocol::JobState::refused, {notice.code, notice.what}, 1);
+  if (notice.kind == weights_changed) {
+    add(id.text + " found a changed weight", true);
+    return retell(added_, notice.what);
+  }
   if (notice.kind == worker_lost || notice.kind == worker_wrong) {
     const Worker* worker = s_.workers.find(id);
     if (worker == nullptr || is_accelerator(*worker)) return;

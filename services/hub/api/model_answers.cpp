@@ -7,6 +7,7 @@
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
+#include "services/hub/scheduler/electorate.hpp"
 #include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
@@ -81,13 +82,13 @@ std::int64_t own_runs(const PlanState& plan, std::optional<std::size_t> index,
   return runs == nullptr ? 0 : *runs;
 }
 
-reply::Copy unassigned_copy(const PlanState& plan, std::size_t index, int running) {
+reply::Copy unassigned_copy(const State& s, const PlanState& plan, std::size_t index, int running) {
   const auto& partition = plan.plan.partitions[index];
   return {.model = plan.model.text,
           .plan = plan.id.text,
           .partition = partition.name.text,
           .kind = partition::to_string(partition.kind),
-          .replica_mode = partition::to_string(partition.replication.mode),
+          .replica_mode = partition::to_string(replication_of(s, plan, partition).mode),
           .safe_zone = partition.safe_zone,
           .replicas = partition.replication.replicas,
           .quorum = partition.replication.quorum,
@@ -143,7 +144,8 @@ std::string model_text(const State& s, const ModelName& name) {
                    options.forbidden,
                    options.tiers,
                    replication.is_object() ? replication : Json(),
-                   !model.wanted_plan_json.empty()};
+                   !model.wanted_plan_json.empty(),
+                   options.all_replicas};
   return dump(out);
 }
 
@@ -153,7 +155,7 @@ std::vector<reply::Copy> copies_reply(const State& s, const std::string& model) 
     if (!model.empty() && plan.model.text != model) continue;
     const std::vector<int> running = count_running(s, id);
     for (std::size_t i = 0; i < plan.declared().size(); ++i) {
-      const reply::Copy entry = unassigned_copy(plan, i, running[i]);
+      const reply::Copy entry = unassigned_copy(s, plan, i, running[i]);
       const auto& name = plan.plan.partitions[i].name;
       const auto routes = plan.routes.find(name);
       if (routes == plan.routes.end()) list.push_back(entry);

@@ -78,7 +78,8 @@ reply::Worker worker_reply(const State& s, const Worker& worker) {
                     .part_of_machine = worker.device.part_of_machine,
                     .compute_ms = static_cast<double>(worker.compute_us) / 1000.0,
                     .done = worker.done,
-                    .reputation = reputation_reply(s, worker.info.id)};
+                    .reputation = reputation_reply(s, worker.info.id),
+                    .weight_faults = worker.weight_faults};
   for (const protocol::WorkerProblem& one : worker.problems)
     out.problems.push_back({one.code, one.message, one.plan.text, one.partition.text});
   for (const auto& name : worker.loaded) {

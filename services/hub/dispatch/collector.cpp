@@ -42,6 +42,17 @@ bool are_the_outputs(const partition::Partition& partition,
          });
 }
 
+std::map<std::string, Digest> take_secure_digests(protocol::TaskDone& done) {
+  std::map<std::string, Digest> digests;
+  std::erase_if(done.outputs, [&](const protocol::TensorRef& ref) {
+    const bool is_digest = ref.tensor.starts_with(protocol::kSecureDigests);
+    if (is_digest && digests.size() < done.outputs.size() / 2)
+      digests[ref.tensor.substr(protocol::kSecureDigests.size())] = ref.digest;
+    return is_digest;
+  });
+  return digests;
+}
+
 // Workers before 0.7.0 report a score that is not finite, which JSON shows as null.
 bool has_null_score(const nlohmann::json& result) {
   const auto is_null = [](const nlohmann::json& one) {
@@ -107,7 +118,8 @@ Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecy
       accelerators_(accelerators),
       second_tries_(second_tries) {}
 
-void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& done) {
+void Collector::on_task_done(const WorkerId& worker, protocol::TaskDone done) {
+  auto secure_digests = take_secure_digests(done);
   update_costs(worker, done);
   Task* task = jobs_.find_task(done.task);
   if (Attempt* chained = find_chained(task, worker, done.epoch)) {
@@ -118,7 +130,8 @@ void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& d
   if (attempt == nullptr) {
     const Attempt* replica = s_.ballots.find_replica(done.task, worker);
     const bool is_new = replica != nullptr && replica->is_awaited();
-    if (!voting_.on_vote(worker, done)) return drop_stale(worker, done.task);
+    if (!voting_.on_vote(worker, done, std::move(secure_digests)))
+      return drop_stale(worker, done.task);
     return is_new ? plans_.count_own_run(done.task, worker) : void();
   }
   if (done.made_of != attempt->made_of) {
@@ -155,6 +168,12 @@ void Collector::on_tensor(const WorkerId& worker, const bus::Arrival& arrival) {
     return adopt_chained(task->job());
   }
   delivery_.on_stream_ended(worker, arrival);
+  if (!voting_.is_authentic(worker, arrival)) {
+    if (Task* forged = jobs_.find_task(arrival.task);
+        find_running(forged, worker, arrival.epoch) != nullptr)
+      attempts_.fail(*forged, worker, "output " + arrival.tensor + " has a forged digest");
+    return;
+  }
   Attempt* attempt = find_running(task, worker, arrival.epoch);
   if (attempt != nullptr) {
     plans_.note_traffic(arrival.task, arrival.tensor, Way::result,
@@ -164,6 +183,16 @@ void Collector::on_tensor(const WorkerId& worker, const bus::Arrival& arrival) {
   }
   // This comes last, because the worker may just have been found faulty.
   if (!voting_.on_output(worker, arrival) && attempt == nullptr) ++tally_.stale_results;
+}
+
+// The winner's outputs are here already if the voter has compared their values.
+void Collector::on_verdict(const protocol::Verdict& verdict) {
+  voting_.on_verdict(verdict);
+  Task* task = jobs_.find_task(verdict.task);
+  const Ballot* ballot = s_.ballots.find(verdict.task);
+  const Attempt* attempt =
+      task == nullptr || ballot == nullptr ? nullptr : task->running_on(ballot->forwarded);
+  if (attempt != nullptr && attempt->is_complete()) store_if_complete(*task, *attempt);
 }
 
 void Collector::on_task_failed(const WorkerId& worker, protocol::TaskFailure failed) {

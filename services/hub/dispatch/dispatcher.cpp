@@ -214,6 +214,7 @@ void Dispatcher::dispatch_ready_tasks(Job& job) {
   if (plan.fused && job.is_idle()) job.set_fused(should_fuse(s_, plan, job));
   for (const std::size_t index : plan.order) {
     Task& task = job.task(index);
+    if (task.is(Task::State::voting)) voting_.add_replicas(task);
     if (!task.is_ready() || !task.is_due(s_.now.steady) || awaits_verdicts(s_, task)) continue;
     if (!task.is_replicated())
       lifecycle_.close_ballot(task.key());  // A step can lose its replicas.

@@ -70,6 +70,7 @@ void Aliases::reveal(protocol::Message& message) {
     reveal(*beat);
   } else if (auto* report = std::get_if<protocol::HealthReport>(&message)) {
     reveal(report->heartbeat);
+    report->fault.plan.text = name_of(report->fault.plan.text);
     for (protocol::WorkerProblem& problem : report->problems) {
       problem.plan.text = name_of(problem.plan.text);
       reveal_in(problem.message);

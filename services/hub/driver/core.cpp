@@ -63,11 +63,12 @@ struct FromWorker {
     if (s.workers.contains(id)) s.workers.set_sources(id, m.sources);
   }
   void operator()(const protocol::GoesOn&) const {}  // It only declares a capability.
-  void operator()(const protocol::Capabilities& m) const {
-    if (m.has(protocol::capability::kFailureCodes)) s.io.send(peer, protocol::hub_capabilities());
-  }
+  void operator()(const protocol::Capabilities& m) const { path.membership.on_capabilities(id, m); }
   void operator()(const protocol::Heartbeat& m) const { (*this)(protocol::upgraded(m)); }
-  void operator()(const protocol::HealthReport& m) const { path.membership.on_report(id, m); }
+  void operator()(const protocol::HealthReport& m) const {
+    path.membership.on_report(id, m);
+    on_weight_fault(s, path.attempts, id, m);
+  }
   void operator()(const protocol::TaskDone& m) const { path.collector.on_task_done(id, m); }
   void operator()(const protocol::TaskFailed& m) const { (*this)(protocol::upgraded(m)); }
   void operator()(const protocol::TaskFailure& m) const { path.collector.on_task_failed(id, m); }
@@ -166,7 +167,7 @@ struct FromVoter {
   void operator()(const protocol::VoterHello& m) const {
     path.voting.on_voter_hello(peer, m.again);
   }
-  void operator()(const protocol::Verdict& m) const { path.voting.on_verdict(m); }
+  void operator()(const protocol::Verdict& m) const { path.collector.on_verdict(m); }
   template <typename Other>
   void operator()(const Other&) const {
     drop(s, peer);
@@ -361,6 +362,7 @@ void Core::tick() {
   path_.second_tries.tick();
   path_.probation.tick();
   path_.dispatcher.speculate();
+  path_.voting.mark_late_replicas();
   note_crowds(s);
   update_demands(s);
   path_.outputs.tick();

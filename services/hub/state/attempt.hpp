@@ -75,6 +75,11 @@ struct Attempt {
   bool judged = false;          // its reputation has had this vote
   bool doubted = false;         // a quorum agrees, and only its values can tell whether with it
 
+  bool is_late = false;     // Another replica is asked in its place, but it may still vote.
+  bool has_joined = false;  // It was added to an open ballot, and did not wait for a credit.
+  bool gives_secure_digests = false;
+  std::map<std::string, Digest> secure_digests = {};  // As announced, or as first received.
+
   void request(const Digest& inputs, Milliseconds now) {
     made_of = inputs;
     lease.sent = now;
@@ -97,6 +102,16 @@ struct Attempt {
   [[nodiscard]] bool is_awaited() const { return !done && failure.empty(); }
   // A verdict on it may still come.
   [[nodiscard]] bool is_open() const { return failure.empty() && (!done || doubted); }
+  // Whether both have announced the same digest for different bytes, which is no accident.
+  [[nodiscard]] bool collides_with(const Attempt& other) const {
+    return done && other.done && std::ranges::any_of(done->outputs, [&](const auto& output) {
+             const auto own = secure_digests.find(output.tensor);
+             const auto others = other.secure_digests.find(output.tensor);
+             return own != secure_digests.end() && others != other.secure_digests.end() &&
+                    own->second != others->second &&
+                    std::ranges::count(other.done->outputs, output) > 0;
+           });
+  }
   [[nodiscard]] bool is_complete() const {
     return done && std::ranges::all_of(done->outputs, [&](const auto& output) {
              return received.contains(output.tensor) || kept.contains(output.tensor);

@@ -25,6 +25,7 @@ struct Ballot {
   double scale = 0;            // The largest value shown, which sets protocol::Ballot::atol.
   std::vector<protocol::TensorRef> inputs;
   std::map<WorkerId, Attempt> copies;
+  std::ptrdiff_t wanted = 0;  // Further replicas join while fewer than this many are active.
   bool decided = false;
   bool is_exact = false;  // Its outputs must be identical, whatever the workers' fingerprints are.
   bool depends_on_decoders = false;

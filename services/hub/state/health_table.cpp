@@ -17,14 +17,17 @@ void HealthTable::set_state(Health& health, State state) {
 
 void HealthTable::add(const WorkerId& worker, Failure failure) {
   Health& health = rows_[{worker, failure.model}];
-  if (!failure.is_of_loading) health.failed_at[failure.partition] = now_.steady;
-  if (health.state == State::avoided) return;
+  const Failure::Of of = failure.of;
+  if (of == Failure::Of::task) health.failed_at[failure.partition] = now_.steady;
+  if (health.state == State::avoided && (of != Failure::Of::memory || health.latest.of == of))
+    return;
   health.latest = std::move(failure);
-  if (health.state != State::on_trial && !health.latest.is_of_loading &&
+  if (health.state != State::on_trial && of == Failure::Of::task &&
       ++health.in_a_row < tuning::kMaxFailuresInARow)
     return set_state(health, State::failing);
   health.pause = std::clamp(health.pause * 2, tuning::kFirstAvoidance, tuning::kLongestAvoidance);
-  health.trial_at = now_.steady + health.pause;
+  health.trial_at =
+      now_.steady + (of == Failure::Of::memory ? tuning::kWeightFaultMemory : health.pause);
   set_state(health, State::avoided);
   io_.log(
       Log::Level::warn, "worker.avoided",
@@ -38,6 +41,8 @@ void HealthTable::clear(const WorkerId& worker, const protocol::TaskKey& task,
   if (health == nullptr) return;
   const PartitionKey partition{task.plan, protocol::main_stage_of(task.partition)};
   health->failed_at.erase(partition);
+  // Faulty memory computes most tasks without an error.
+  if (health->state == State::avoided && health->latest.of == Failure::Of::memory) return;
   if (health->latest.partition == partition || !plans.contains(health->latest.partition.first))
     set_state(*health, State::healthy);
 }

@@ -9,11 +9,12 @@ namespace hyps::hub {
 class HealthTable {
  public:
   struct Failure {
+    enum class Of : std::uint8_t { task, loading, memory };
     ModelName model;
     PartitionKey partition;
     std::string why;
     std::uint64_t incarnation = 0;  // It identifies the worker's process.
-    bool is_of_loading = false;
+    Of of = Of::task;
   };
   using Key = std::pair<WorkerId, ModelName>;
 

@@ -48,8 +48,9 @@ struct Notice {
     internal_job_ended,
     worker_lost,
     worker_wrong,  // In this job.
-    task_lost,     // The job has lost this worker's attempt.
-    refused,       // An image, which has no job.
+    weights_changed,
+    task_lost,  // The job has lost this worker's attempt.
+    refused,    // An image, which has no job.
   };
   Kind kind;
   JobId job;

@@ -43,7 +43,10 @@ struct Worker {
   std::optional<protocol::TaskKey> straggles_with;  // given to another too; it may still have it
   std::set<Digest> lacks;                    // missing files of bundles that it has asked for
   std::optional<protocol::Assign> assigned;  // as last sent to this incarnation
+  std::set<PartitionKey> reserves;           // It holds these only in reserve.
   std::optional<Milliseconds> slow_at;       // When a task last took far longer than it should.
+  std::uint64_t weight_faults = 0;           // Its process has found this many changed weights.
+  std::vector<Milliseconds> faults_at;       // The times of the latest ones.
   std::int64_t done = 0;
   std::int64_t compute_us = 0;
 };

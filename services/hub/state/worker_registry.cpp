@@ -10,6 +10,8 @@ namespace hyps::hub {
 namespace {
 
 void forget_process(Worker& worker) {
+  worker.weight_faults = 0;
+  worker.faults_at.clear();
   worker.problem.clear();
   worker.problems.clear();
   worker.assigned.reset();
@@ -116,6 +118,16 @@ bool WorkerRegistry::note_computed(const WorkerId& id, const protocol::TaskKey& 
   const bool was_late = worker->straggles_with == task;
   if (was_late) worker->straggles_with.reset();
   return worker->credits.computed(task, compute_ms, now) || was_late;
+}
+
+bool WorkerRegistry::add_weight_fault(const WorkerId& id, std::uint64_t number, Milliseconds now) {
+  Worker& worker = rows_.at(id);
+  if (number <= worker.weight_faults) return false;
+  worker.weight_faults = number;
+  worker.faults_at.push_back(now);
+  if (worker.faults_at.size() > tuning::kMaxWeightFaults)
+    worker.faults_at.erase(worker.faults_at.begin());
+  return true;
 }
 
 void WorkerRegistry::note_stored(const WorkerId& id, std::int64_t compute_us) {

@@ -30,7 +30,8 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
   void set_offline(const WorkerId& id);
   void remove(const WorkerId& id) { rows_.erase(id); }
   void set_draining(const WorkerId& id, bool drains) { rows_.at(id).draining = drains; }
-  void assign(const WorkerId& id, protocol::Assign work) {
+  void assign(const WorkerId& id, protocol::Assign work, std::set<PartitionKey> reserves) {
+    rows_.at(id).reserves = std::move(reserves);
     rows_.at(id).assigned = std::move(work);
   }
   // Accepts any message of any sender.
@@ -40,6 +41,8 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
   void take_heartbeat(const WorkerId& id, const protocol::Heartbeat& heartbeat, Milliseconds now);
   void set_problems(const WorkerId& id, std::vector<protocol::WorkerProblem> problems,
                     const PlanTable& plans);
+  // Returns false if the fault is known already.
+  bool add_weight_fault(const WorkerId& id, std::uint64_t number, Milliseconds now);
   Detector& detector(const WorkerId& id) { return rows_.at(id).detector; }
   // Time during which the hub did not run does not count as silence.
   void tick(Milliseconds now);

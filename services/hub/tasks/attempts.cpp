@@ -65,7 +65,7 @@ Attempt Attempts::begin(Task& task, Attempt attempt, const WorkerId& taken_from)
   const Milliseconds transfer(std::llround(transfer_ms(task, worker)));
   workers_.credits(attempt.worker)
       .take({task.key(), compute_ms(s_, task, worker), now + transfer, task.job().is_frame(), now},
-            max_small_tasks(s_, task, worker) > 0);
+            attempt.has_joined || max_small_tasks(s_, task, worker) > 0);
   TimelineEvent started{.event = EventKind::started, .worker = attempt.worker.text};
   started.facts.taken_from = taken_from.text;
   if (!taken_from.empty())
@@ -284,19 +284,21 @@ void Attempts::redo(Task& task, const std::string& why, Cause cause) {
 }
 
 void Attempts::redo_work_of_quarantined() {
-  for (const WorkerId& worker : workers_.take_newly_quarantined()) {
-    const std::string why = worker.text + ", which computed it, returned a wrong result";
-    for_each_task([&](Task& task) {
-      if (!task.job().is(JobState::running)) return;
-      if (task.running_on(worker) != nullptr) {
-        if (!ballots_.contains(task.key())) revoke(task, worker, why, Cause::moved);
-      } else if ((task.is(Task::State::stored) || task.is(Task::State::storing)) && task.maker() &&
-                 task.maker()->worker == worker && task.maker()->alone) {
-        lifecycle_.release_attempts(task);
-        redo(task, why, Cause::moved);
-      }
-    });
-  }
+  for (const WorkerId& worker : workers_.take_newly_quarantined())
+    redo_work_of(worker, worker.text + ", which computed it, returned a wrong result");
+}
+
+void Attempts::redo_work_of(const WorkerId& worker, const std::string& why) {
+  for_each_task([&](Task& task) {
+    if (!task.job().is(JobState::running)) return;
+    if (task.running_on(worker) != nullptr) {
+      if (!ballots_.contains(task.key())) revoke(task, worker, why, Cause::moved);
+    } else if ((task.is(Task::State::stored) || task.is(Task::State::storing)) && task.maker() &&
+               task.maker()->worker == worker && task.maker()->alone) {
+      lifecycle_.release_attempts(task);
+      redo(task, why, Cause::moved);
+    }
+  });
 }
 
 // ---- Leases and timeouts ------------------------------------------------------------------------

@@ -41,6 +41,8 @@ class Attempts : Rules {
   }
   // Repeats what newly quarantined workers have computed alone for unfinished jobs.
   void redo_work_of_quarantined();
+  // Repeats what the worker has computed alone for jobs that have not finished.
+  void redo_work_of(const WorkerId& worker, const std::string& why);
   void on_input_not_sent(const InputNotSent& event);
   void on_tensor_lost(const TensorLost& event);
   void restart_timeouts();  // The time without a connection does not count.

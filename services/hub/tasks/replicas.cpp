@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/cluster/voting/compare.hpp"
+#include "services/hub/scheduler/electorate.hpp"
 
 namespace hyps::hub {
 
@@ -28,6 +29,16 @@ bool lacks_only_verdict(const Ballot& ballot) {
 }
 
 }  // namespace
+
+bool is_safe(const State& s, const WorkerId& worker) {
+  return s.workers.contains(worker) && s.workers.at(worker).info.safe_zone;
+}
+
+std::ptrdiff_t count_collisions(const State& s, const Ballot& ballot, const Attempt& replica) {
+  return std::ranges::count_if(ballot.copies, [&](const auto& entry) {
+    return replica.collides_with(entry.second) && !s.workers.is_quarantined(entry.first);
+  });
+}
 
 bool is_awaited(const State& s, const WorkerId& worker, const protocol::TaskKey& key) {
   const Task* task = s.jobs.find_task(key);
@@ -60,7 +71,9 @@ void Replicas::send_ballot(const protocol::TaskKey& key) {
   message.rtol = tolerance.rtol;
   for (const auto& [worker, replica] : ballot->copies) {
     message.outstanding += replica.is_awaited() ? 1 : 0;
-    if (!replica.done) continue;
+    // The voter would take colliding votes for equal, so it sees only those from the safe zone.
+    if (!replica.done || (count_collisions(s_, *ballot, replica) > 0 && !is_safe(s_, worker)))
+      continue;
     const bool counts = !s_.workers.is_quarantined(worker);
     message.votes.push_back({worker, replica.epoch, ballot->is_exact ? "exact" : replica.arithmetic,
                              counts, replica.done->outputs});
@@ -92,7 +105,8 @@ void Replicas::lose(const protocol::TaskKey& key, const WorkerId& worker, const 
   if (!replica->done) ballots_.note_change(ballot);
   Task* task = jobs_.find_task(key);
   if (task != nullptr && task->is(Task::State::voting) &&
-      possible_votes(s_, ballot) < ballot.replication.quorum) {
+      possible_votes(s_, ballot) + std::ssize(further_voters(s_, *task, ballot)) <
+          ballot.replication.quorum) {
     return abort_vote(*task, "too few of its replicas are left; the last one: " + why, cause);
   }
   if (!replica->done) send_ballot(key);

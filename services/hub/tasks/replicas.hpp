@@ -9,6 +9,10 @@ namespace hyps::hub {
 // Whether this worker's outputs of the task are or will be wanted, so that it must not forget them.
 bool is_awaited(const State& s, const WorkerId& worker, const protocol::TaskKey& key);
 
+bool is_safe(const State& s, const WorkerId& worker);
+// The votes that count, and that have the replica's digest for other bytes.
+std::ptrdiff_t count_collisions(const State& s, const Ballot& ballot, const Attempt& replica);
+
 class Replicas : Rules {
  public:
   Replicas(State& state, Lifecycle& lifecycle, Delivery& delivery)
@@ -21,7 +25,8 @@ class Replicas : Rules {
   void send_ballot(const protocol::TaskKey& key);
   // Sends the task again if the replica has not voted.
   void resend(const protocol::TaskKey& key, const WorkerId& worker);
-  // The replica will not vote, or vote again. If too few are left, the task is requeued.
+  // The replica will not vote, or vote again. If too few are left or can join, the task is
+  // requeued.
   void lose(const protocol::TaskKey& key, const WorkerId& worker, const std::string& why,
             Cause cause = Cause::lost);
   void lose_moved(const PlanState& plan);

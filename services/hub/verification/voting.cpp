@@ -4,9 +4,9 @@
 
 #include "common/api/replies/story.hpp"
 #include "common/cluster/protocol/steps.hpp"
+#include "common/cluster/security/secure_digest.hpp"
 #include "common/cluster/voting/compare.hpp"
-#include "services/hub/scheduler/objections.hpp"
-#include "services/hub/scheduler/ranking.hpp"
+#include "services/hub/scheduler/electorate.hpp"
 #include "services/hub/tasks/second_tries.hpp"
 
 namespace hyps::hub {
@@ -16,62 +16,17 @@ namespace {
 using Outcome = protocol::Verdict::Outcome;
 using Mode = partition::Replication::Mode;
 
-// Where more workers hold the partition than it has replicas, those that would finish last do not
-// vote. Quarantined workers always do, because that is how they regain trust.
-std::vector<protocol::Route> voting_routes(const State& s, const Task& task) {
-  std::vector<protocol::Route> routes = task.routes();
-  const std::ptrdiff_t replicas = task.partition().replication.replicas;
-  if (std::ssize(routes) <= replicas) return routes;
-  std::vector<std::tuple<bool, bool, double, WorkerId>> ranked;
-  for (const protocol::Route& route : routes) {
-    const Objection objection = objection_to_task(s, task, route.worker, As::replica);
-    if (!passes_by_itself(objection) || s.workers.is_quarantined(route.worker)) continue;
-    const Worker& worker = s.workers.at(route.worker);
-    const bool is_ready = has_loaded(worker, task.plan().id, declared_name(task.key().partition)) &&
-                          owed_votes(s, task, route.worker).empty();
-    ranked.emplace_back(!is_ready, objection != Objection::none,
-                        worker.credits.backlog_ms(s.now.steady) + compute_ms(s, task, worker),
-                        route.worker);
-  }
-  if (std::ssize(ranked) <= replicas) return routes;
-  std::ranges::sort(ranked);
-  // After a disagreement, the other workers that are free get their turn.
-  const auto free = std::ranges::count_if(
-      ranked, [](const auto& one) { return !std::get<0>(one) && !std::get<1>(one); });
-  if (free > replicas)
-    std::rotate(ranked.begin(), ranked.begin() + (task.failures() + task.tie().count) % free,
-                ranked.begin() + free);
-  for (auto spare = ranked.begin() + replicas; spare != ranked.end(); ++spare)
-    std::erase_if(routes,
-                  [&](const auto& one) { return one.worker == std::get<WorkerId>(*spare); });
-  return routes;
+constexpr const char* kForgedDigest = "its output has the digest of other bytes";
+
+bool may_leave_safe_zone(const State& s, const Task& task) {
+  return !task.partition().safe_zone && std::ranges::any_of(s.workers, [](const auto& entry) {
+    return !entry.second.info.safe_zone;
+  });
 }
 
-// The replicas to ask now. There are none if they are too few, or if one has no credit yet. A
-// worker that owes a vote on an input is asked only if the others are too few or have disagreed.
-std::vector<protocol::Route> electorate(const State& s, const Task& task) {
-  std::vector<protocol::Route> asked;
-  std::vector<protocol::Route> reserve;
-  for (const protocol::Route& route : voting_routes(s, task)) {
-    const Objection objection = objection_to_task(s, task, route.worker, As::replica);
-    const bool owes_vote = !owed_votes(s, task, route.worker).empty();
-    if (objection == Objection::none) {
-      (owes_vote ? reserve : asked).push_back(route);
-    } else if (passes_by_itself(objection) && !owes_vote) {
-      return {};
-    }
-  }
-  const auto has_votes = [&](std::int64_t needed) {
-    const auto counts = [&](const auto& route) { return !s.workers.is_quarantined(route.worker); };
-    return std::ranges::count_if(asked, counts) >= needed;
-  };
-  const std::int64_t quorum = task.partition().replication.quorum;
-  const Task::Tie& tie = task.tie();
-  if (!has_votes(quorum) || task.failures() + tie.count > 0)
-    asked.insert(asked.end(), reserve.begin(), reserve.end());
-  if (!has_votes(quorum) || (s.now.steady < tie.repeat_at && !has_votes(tie.votes + 1)))
-    asked.clear();
-  return asked;
+bool is_announced(const Attempt& replica, const bus::Arrival& arrival) {
+  const protocol::TensorRef output{arrival.tensor, arrival.data.size(), arrival.digest};
+  return replica.done && std::ranges::count(replica.done->outputs, output) > 0;
 }
 
 // Whether the replica has voted for the outputs that are or will be the checkpoint.
@@ -147,23 +102,58 @@ void Voting::open_or_continue(Task& task) {
 }
 
 void Voting::open_ballot(Task& task) {
-  const auto asked = electorate(s_, task);
+  const auto asked = first_voters(s_, task);
   if (asked.empty()) return;
   task.become_voting();
   Ballot& ballot = ballots_.open(task.key());
   ballot.replication = task.partition().replication;
+  ballot.wanted = ballot.replication.quorum;
   ballot.outputs = task.partition().outputs.size();
   ballot.inputs = task.inputs();
   ballot.depends_on_decoders = depends_on_decoders(task);
   ballot.is_exact = needs_exact_votes(task.partition());
+  for (const protocol::Route& route : asked) ask(task, ballot, {route.worker, route.epoch});
+}
+
+void Voting::ask(Task& task, Ballot& ballot, Attempt attempt) {
+  const Worker& worker = workers_.at(attempt.worker);
+  attempt.gives_secure_digests =
+      may_leave_safe_zone(s_, task) && worker.capabilities.has(protocol::capability::kQuorums);
+  Attempt& replica = ballot.copies[worker.info.id] = attempts_.begin(task, std::move(attempt));
+  delivery_.send(task, replica, Inputs::all, /*digests_only=*/true);
+}
+
+// They do not wait for credits, because two ballots could each hold what the other needs.
+bool Voting::add_replicas(Task& task) {
+  Ballot& ballot = *ballots_.find(task.key());
+  const auto asked = further_voters(s_, task, ballot);
   for (const protocol::Route& route : asked) {
-    Attempt& replica = ballot.copies[route.worker] =
-        attempts_.begin(task, {route.worker, route.epoch});
-    delivery_.send(task, replica, Inputs::all, /*digests_only=*/true);
+    io_.log(Log::Level::info, "vote.joined",
+            {{"job", task.key().job.text},
+             {"partition", task.key().partition.text},
+             {"worker", route.worker.text}});
+    ask(task, ballot, {.worker = route.worker, .epoch = route.epoch, .has_joined = true});
+  }
+  if (asked.empty()) return false;
+  ballots_.note_change(ballot);
+  replicas_.send_ballot(task.key());
+  return true;
+}
+
+void Voting::mark_late_replicas() {
+  if (!io_.is_connected()) return;
+  for (const protocol::TaskKey& key : ballots_.keys()) {
+    const Task* task = jobs_.find_task(key);
+    if (task == nullptr || !task->is(Task::State::voting)) continue;
+    Ballot& ballot = *ballots_.find(key);
+    for (auto& [id, replica] : ballot.copies)
+      replica.is_late =
+          replica.is_late || (replica.is_awaited() && is_late(s_, *task, ballot, replica));
   }
 }
 
-bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done) {
+bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done,
+                     std::map<std::string, Digest> secure_digests) {
   Attempt* replica = ballots_.find_replica(done.task, worker);
   if (replica == nullptr || replica->epoch != done.epoch) return false;
   Ballot& ballot = *ballots_.find(done.task);
@@ -178,11 +168,16 @@ bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done) {
   }
   if (!replica->failure.empty()) return false;
   replica->report(done, s_.now.steady);
+  replica->secure_digests = std::move(secure_digests);
   attempts_.count_success(done.task, worker);
   ballot.rejections.erase(worker);
   if (const Worker* known = workers_.find(worker)) replica->arithmetic = known->info.arithmetic;
   // One extra output already proves a mismatch, so the rest are dropped.
   replica->done->outputs.resize(std::min(done.outputs.size(), ballot.outputs + 1));
+  refute_collisions(done.task, ballot);
+  // Otherwise, it would be idle whenever a slower replica holds up two of its ballots.
+  if (std::ranges::any_of(ballot.copies, [](const auto& one) { return one.second.is_awaited(); }))
+    workers_.credits(worker).park(done.task);
   ballots_.note_change(ballot);
   replicas_.send_ballot(done.task);
   Task* task = jobs_.find_task(done.task);
@@ -193,6 +188,34 @@ bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done) {
   for (const auto rejections = ballot.rejections; const auto& [id, why] : rejections)
     replicas_.lose(done.task, id, why.message, Cause::failed);
   return true;
+}
+
+// One of a quorum is honest, so a vote that collides with all of them is forged.
+void Voting::refute_collisions(const protocol::TaskKey& key, Ballot& ballot) {
+  for (auto& [id, replica] : ballot.copies) {
+    if (count_collisions(s_, ballot, replica) >= ballot.replication.quorum && replica.judge())
+      reputations_.count_fault(id, key, kForgedDigest);
+  }
+}
+
+bool Voting::is_authentic(const WorkerId& worker, const bus::Arrival& arrival) {
+  Attempt* replica = ballots_.find_replica(arrival.task, worker);
+  if (replica == nullptr || !is_announced(*replica, arrival) || is_safe(s_, worker)) return true;
+  const Digest digest = seal::secure_digest_of(arrival.data.bytes());
+  const auto [announced, is_new] = replica->secure_digests.try_emplace(arrival.tensor, digest);
+  if (announced->second != digest) {
+    accuse(arrival.task, worker, kForgedDigest);
+    return false;
+  }
+  Ballot& ballot = *ballots_.find(arrival.task);
+  if (count_collisions(s_, ballot, *replica) == 0) return true;
+  if (!is_new) return replica->failure.empty();
+  // Either it or the other replica is faulty.
+  refute_collisions(arrival.task, ballot);
+  ballots_.note_change(ballot);
+  replicas_.send_ballot(arrival.task);
+  replicas_.lose(arrival.task, worker, kForgedDigest, Cause::failed);
+  return false;
 }
 
 void Voting::on_replica_failed(const WorkerId& worker, const protocol::TaskFailure& failed) {
@@ -221,10 +244,11 @@ void Voting::on_replica_failed(const WorkerId& worker, const protocol::TaskFailu
 void Voting::take_outputs(Task& task, Ballot& ballot, const WorkerId& worker) {
   ballot.forwarded = worker;
   Attempt& attempt = task.become_dispatched(ballot.copies.at(worker));
+  for (auto& [id, replica] : ballot.copies) replica.received.clear();
   attempt.given = attempt.done_at = s_.now.steady;
   attempt.as_suspect = false;
   attempt.lease.begin(s_.now.steady);
-  delivery_.send(task, attempt, Inputs::none);
+  if (!attempt.is_complete()) delivery_.send(task, attempt, Inputs::none);
 }
 
 // Returns false if no member of the quorum is left.
@@ -290,6 +314,11 @@ void Voting::on_agreed(Ballot& ballot, const protocol::Verdict& verdict) {
   if (!is_first) return replicas_.settle(key);
   ballot.decided = due_.schedule = true;
   ballot.members = verdict.members;
+  // The outputs are fetched from the member that is the hardest to doubt.
+  std::ranges::stable_sort(ballot.members, {}, [&](const WorkerId& id) {
+    return std::tuple(workers_.is_quarantined(id), !is_safe(s_, id),
+                      ballot.copies.at(id).secure_digests.empty());
+  });
   if (ballot.replication.mode == Mode::first) store_.confirm(key);
   Task* task = jobs_.find_task(key);
   if (task == nullptr) return replicas_.settle(key);
@@ -322,8 +351,9 @@ Cause Voting::cause_of_split(Task& task, const Ballot& ballot) {
   });
   const std::int64_t possible_votes = std::ranges::count_if(
       workers_.devices(), [&](const Worker& worker) { return may_run(worker, task.partition()); });
-  if (votes >= std::min<std::int64_t>(ballot.replication.replicas, possible_votes) ||
-      task.tie().count >= kMaxTies)
+  const std::int64_t replicas = std::clamp<std::int64_t>(
+      std::ssize(task.routes()), ballot.replication.replicas, ballot.replication.max_votes());
+  if (votes >= std::min(replicas, possible_votes) || task.tie().count >= kMaxTies)
     return Cause::failed;
   task.count_tie(votes,
                  s_.now.steady + kFirstPause * (1 << std::min(task.tie().count, kMaxDoublings)));
@@ -334,9 +364,12 @@ Cause Voting::cause_of_split(Task& task, const Ballot& ballot) {
 void Voting::on_split(Ballot& ballot, const protocol::Verdict& verdict) {
   Task* task = jobs_.find_task(verdict.task);
   if (task == nullptr || ballot.decided) return;
-  judge(ballot,
-        verdict);  // A replica that has contradicted itself is faulty even without a quorum.
-  record_verdict(verdict, /*is_first=*/true);
+  // A replica that has contradicted itself is faulty even without a quorum.
+  const bool has_culprit = judge(ballot, verdict);
+  ballot.wanted = ballot.replication.max_votes();
+  const bool goes_on = task->is(Task::State::voting) && add_replicas(*task);
+  if (has_culprit || !goes_on) record_verdict(verdict, /*is_first=*/!goes_on);
+  if (goes_on) return;
   const std::string why = "no quorum of its replicas agrees: " + verdict.reason;
   const Cause cause = cause_of_split(*task, ballot);
   if (task->is(Task::State::voting) || task->is(Task::State::dispatched)) {
@@ -434,10 +467,13 @@ void Voting::send_stored_values(const protocol::TaskKey& key, const Attempt& rep
 }
 
 bool Voting::on_output(const WorkerId& worker, const bus::Arrival& arrival) {
-  const Attempt* replica = ballots_.find_replica(arrival.task, worker);
+  Attempt* replica = ballots_.find_replica(arrival.task, worker);
   if (replica == nullptr || !replica->shown || replica->epoch != arrival.epoch) return false;
   Ballot& ballot = *ballots_.find(arrival.task);
   if ((ballot.decided && !replica->doubted) || ballots_.voters().empty()) return false;
+  // If this replica wins, its outputs need not be fetched again.
+  if (!ballot.decided && ballot.forwarded.empty() && is_announced(*replica, arrival))
+    replica->receive(arrival);
   if (const double scale = voting::scale_of(arrival.data); scale > ballot.scale) {
     ballot.scale = scale;
     ballots_.note_change(ballot);

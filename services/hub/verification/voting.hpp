@@ -16,8 +16,15 @@ class Voting : Rules {
   // Sends a ready task to its replicas, if enough are available. If there is a verdict on the same
   // inputs already, it asks the next member of the quorum for the outputs.
   void open_or_continue(Task& task);
+  // Asks further replicas if the ballot lacks any, and returns whether it has.
+  // REQUIRES: the task is being voted on.
+  bool add_replicas(Task& task);
+  void mark_late_replicas();
   // Returns false if the worker has no vote on this task.
-  bool on_vote(const WorkerId& worker, const protocol::TaskDone& done);
+  bool on_vote(const WorkerId& worker, const protocol::TaskDone& done,
+               std::map<std::string, Digest> secure_digests);
+  // Returns false, and withdraws the replica, if its output has a forged digest.
+  bool is_authentic(const WorkerId& worker, const bus::Arrival& arrival);
   // The job fails only if a quorum finds the input invalid. REQUIRES: the worker is a replica.
   void on_replica_failed(const WorkerId& worker, const protocol::TaskFailure& failed);
   // Forwards a replica's output to the voter. Returns false if the voter has not asked for it.
@@ -33,6 +40,8 @@ class Voting : Rules {
 
  private:
   void open_ballot(Task& task);
+  void ask(Task& task, Ballot& ballot, Attempt attempt);
+  void refute_collisions(const protocol::TaskKey& key, Ballot& ballot);
   void take_outputs(Task& task, Ballot& ballot, const WorkerId& worker);
   bool take_from_next_member(Task& task, Ballot& ballot);
   void on_agreed(Ballot& ballot, const protocol::Verdict& verdict);

@@ -1,10 +1,14 @@
 // Finds the workers that cannot load their partitions (README.md, "Failing workers").
 #pragma once
 
-#include "services/hub/state/state.hpp"
+#include "services/hub/tasks/attempts.hpp"
 
 namespace hyps::hub {
 
 void update_failing_workers(State& s);
+
+// Handles a report that says that one of the worker's loaded weights has changed.
+void on_weight_fault(State& s, Attempts& attempts, const WorkerId& id,
+                     const protocol::HealthReport& report);
 
 }  // namespace hyps::hub

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "services/hub/scheduler/electorate.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
 
@@ -28,6 +29,16 @@ void add_accelerator_work(const PlanState& plan, const Worker& worker, protocol:
         assign.partitions.back().files = bundle->files;
     }
   }
+}
+
+std::set<PartitionKey> reserves_of(const State& s, const Worker& worker) {
+  std::set<PartitionKey> reserves;
+  for (const auto& [id, plan] : s.plans) {
+    for (const PartitionName& name : reserves_on(s, plan, worker)) {
+      if (may_run(worker, *plan.plan.find(name))) reserves.emplace(id, name);
+    }
+  }
+  return reserves;
 }
 
 protocol::Assign work_of(const State& s, const Worker& worker) {
@@ -57,6 +68,11 @@ protocol::Assign work_of(const State& s, const Worker& worker) {
       assign.partitions.push_back(std::move(assigned));
     }
   }
+  // A worker grants its memory in this order.
+  std::ranges::stable_sort(assign.partitions, {},
+                           [reserves = reserves_of(s, worker)](const auto& one) {
+                             return reserves.contains({one.plan, one.partition});
+                           });
   return assign;
 }
 
@@ -74,7 +90,10 @@ Milliseconds last_heard(const Worker& worker) { return worker.detector.last_hear
 }  // namespace
 
 void Membership::assign(const Worker& worker) {
-  workers_.assign(worker.info.id, work_of(s_, worker));
+  workers_.assign(worker.info.id, work_of(s_, worker), reserves_of(s_, worker));
+  if (!worker.reserves.empty() && worker.capabilities.has(protocol::capability::kQuorums))
+    io_.send_worker(worker.info.id,
+                    protocol::Reserves{static_cast<std::uint32_t>(worker.reserves.size())});
   io_.send_worker(worker.info.id, *worker.assigned);
 }
 
@@ -87,7 +106,7 @@ void Membership::set_offline(const Worker& worker, Loss loss, const std::string&
   if (!was_online) return attempts_.count_crash(worker.info.id, loss);
   attempts_.lose_worker(worker.info.id, loss, why);
   delivery_.abort_relays_to(worker.info.id);
-  due_.snapshot = due_.status = due_.schedule = true;
+  due_.snapshot = due_.status = due_.plans = due_.schedule = true;
   io_.log(Log::Level::warn, "worker.offline", {{"worker", worker.info.id.text}, {"why", why}});
 }
 
@@ -138,7 +157,7 @@ void Membership::on_hello(const WorkerId& id, const protocol::Hello& hello) {
   // Should this be lost, the next Hello brings it again.
   if (has_changed && info.isa != protocol::kAcceleratorIsa)
     io_.put(worker_key(id), encode_worker(info));
-  if (has_changed || !known->online) due_.snapshot = due_.status = true;
+  if (has_changed || !known->online) due_.snapshot = due_.status = due_.plans = true;
   const Worker& worker = workers_.set_online(info, s_.now.steady);
   workers_.learn_capabilities(id, hello);
   io_.log(Log::Level::info, "worker.hello", {{"worker", id.text}});
@@ -146,6 +165,15 @@ void Membership::on_hello(const WorkerId& id, const protocol::Hello& hello) {
   assign(worker);
   attempts_.resend_all(id);
   due_.schedule = true;
+}
+
+// The first Assign precedes the worker's capabilities, and so lacks its reserves.
+void Membership::on_capabilities(const WorkerId& id, const protocol::Capabilities& capabilities) {
+  if (capabilities.has(protocol::capability::kFailureCodes))
+    io_.send_worker(id, protocol::hub_capabilities());
+  workers_.learn_capabilities(id, capabilities);
+  const Worker* worker = workers_.find(id);
+  if (worker != nullptr && worker->online && !worker->reserves.empty()) assign(*worker);
 }
 
 void Membership::on_pace(const WorkerId& id, const protocol::Pace& pace) {
@@ -257,7 +285,9 @@ void Membership::lose_silent_workers() {
 void Membership::assign_all() {
   for (const auto& [id, worker] : workers_) {
     if (!worker.online) continue;
-    if (worker.assigned && same_work(*worker.assigned, work_of(s_, worker))) continue;
+    if (worker.assigned && same_work(*worker.assigned, work_of(s_, worker)) &&
+        worker.reserves == reserves_of(s_, worker))
+      continue;
     assign(worker);
   }
 }

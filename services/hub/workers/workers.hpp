@@ -15,6 +15,7 @@ class Membership : Rules {
         attempts_(attempts) {}
 
   void on_hello(const WorkerId& worker, const protocol::Hello& hello);
+  void on_capabilities(const WorkerId& id, const protocol::Capabilities& capabilities);
   void on_pace(const WorkerId& worker, const protocol::Pace& pace);
   void on_report(const WorkerId& worker, const protocol::HealthReport& report);
   // One that came on the connection of heartbeats.

@@ -20,6 +20,7 @@ class ShapedExecutable final : public engine::Executable {
     for (auto& [name, weight] : graph_.weights) {
       weight.data = Blob::copy_of(weight.data.bytes());
       source_bytes_ += weight.data.size();
+      sources_.push_back(engine::LoadedWeights::of(weight.data.bytes()));
     }
   }
 
@@ -43,6 +44,10 @@ class ShapedExecutable final : public engine::Executable {
   }
 
   [[nodiscard]] engine::Footprint footprint() const override { return footprint_; }
+  void list_weights(engine::WeightList& list) const override {
+    list.insert(list.end(), sources_.begin(), sources_.end());
+    for (const Compiled& one : compiled_) one.executable->list_weights(list);
+  }
 
  private:
   struct Compiled {
@@ -72,6 +77,7 @@ class ShapedExecutable final : public engine::Executable {
   cnn::Graph graph_;
   engine::Engine& engine_;
   const std::size_t limit_;
+  engine::WeightList sources_;
   std::size_t source_bytes_ = 0;
   engine::Footprint footprint_;
   std::list<Compiled> compiled_;  // The most recently used one is first.

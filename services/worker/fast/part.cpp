@@ -41,6 +41,10 @@ class FastPart final : public engine::Executable {
   [[nodiscard]] bool gains_from_batches() const override { return usual_->gains_from_batches(); }
   void keep_weights(std::size_t bytes) override { usual_->keep_weights(bytes); }
   void prefetch() override { usual_->prefetch(); }
+  void list_weights(engine::WeightList& list) const override {
+    usual_->list_weights(list);
+    if (fallback_) fallback_->list_weights(list);
+  }
 
  private:
   void round(Tensors& outputs) const {

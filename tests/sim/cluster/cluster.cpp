@@ -52,10 +52,14 @@ void Cluster::draw_images() {
 void Cluster::draw_voting() {
   const auto kind = world.random.below(8);
   if (kind < 4) return;
-  if (kind == 4) voting_ = {2, 2, 0};
+  if (kind == 4) voting_ = {2, 2, world.random.between(0, 1)};
   if (kind == 5) voting_ = {3, 2, 0};
   if (kind == 6) voting_ = {3, 2, 1};
   if (kind == 7) voting_ = {5, 3, world.random.between(1, 2)};
+  // Only the mode `majority` has a third worker to break the ties of two replicas.
+  needs_tie_breaks_ = voting_.liars > voting_.replicas - voting_.quorum;
+  world.asks_all_replicas = !needs_tie_breaks_ && world.random.below(4) == 0;
+  are_liars_safe_ = world.random.below(4) > 0;
   const auto count = world.random.between(1, 2);
   for (std::int64_t i = 0; i < count; ++i) {
     voters.push_back(std::make_unique<VoterProcess>(world, network, fmt::format("v{}", i + 1)));
@@ -66,7 +70,7 @@ std::size_t Cluster::any_plan() {
   using Mode = partition::Replication::Mode;
   partition::Replication replication;
   if (voting_.replicas > 1) {
-    const auto kind = world.random.below(8);
+    const auto kind = needs_tie_breaks_ ? 0 : world.random.below(8);
     if (kind < 4) replication = {Mode::majority, voting_.replicas, voting_.quorum};
     if (kind == 4 || kind == 5) replication = {Mode::first, voting_.replicas, voting_.quorum};
     if (kind == 6) replication = {Mode::standby, 2, 1};
@@ -113,7 +117,7 @@ void Cluster::add_worker(bool honest, bool mixed) {
   WorkerSetup setup;
   setup.id = fmt::format("w{}", workers.size() + 1);
   const bool needed = voting_.replicas > 1 || workers.size() < 2;
-  setup.safe = needed || world.random.below(2) == 0;
+  setup.safe = honest ? needed || world.random.below(2) == 0 : are_liars_safe_;
   // From one partition at a time to all of them at once.
   setup.memory_bytes = static_cast<std::uint64_t>(world.random.between(1000, 7000));
   setup.buffer_bytes =

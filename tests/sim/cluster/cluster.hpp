@@ -92,6 +92,8 @@ class Cluster {
   const bool has_accelerator_;
   const bool has_regions_;
   Voting voting_;
+  bool needs_tie_breaks_ = false;
+  bool are_liars_safe_ = true;
 };
 
 }  // namespace hyps::sim

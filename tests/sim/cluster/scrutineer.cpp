@@ -4,6 +4,8 @@
 #include <variant>
 
 #include "model.hpp"
+#include "services/hub/scheduler/electorate.hpp"
+#include "services/hub/scheduler/objections.hpp"
 #include "services/hub/scheduler/ranking.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -38,6 +40,17 @@ bool is_early_report(const hub::State& state, const protocol::TaskKey& task) {
          });
 }
 
+// Whether the task is being voted on, and a trusted holder of its partition has not been asked.
+bool can_be_joined(const hub::State& state, const hub::Task& task) {
+  return task.is(hub::Task::State::voting) &&
+         std::ranges::any_of(task.routes(), [&](const auto& route) {
+           return find_copy(state, task.key(), route.worker) == nullptr &&
+                  !is_quarantined(state, route.worker) &&
+                  hub::objection_to_task(state, task, route.worker, hub::As::replica) >=
+                      hub::Objection::busy;
+         });
+}
+
 Scrutineer::Made made_of(const std::vector<protocol::TensorRef>& outputs) {
   Scrutineer::Made made;
   for (const auto& output : outputs) made[output.tensor] = output.digest;
@@ -49,10 +62,42 @@ Scrutineer::Made made_of(const std::vector<protocol::TensorRef>& outputs) {
 // ---- verdicts -----------------------------------------------------------------------------------
 
 void Scrutineer::before(const hub::State& state, const hub::Event& event) {
+  if (std::holds_alternative<hub::Tick>(event)) check_late_replicas(state);
   const auto* message = std::get_if<hub::FromPeer>(&event);
   if (message == nullptr) return;
   const auto* verdict = std::get_if<protocol::Verdict>(&message->message);
-  if (verdict != nullptr) note_verdict(state, *verdict);
+  if (verdict == nullptr) return;
+  note_verdict(state, *verdict);
+  note_tie(state, *verdict);
+}
+
+// A replica that was late at two ticks must have been replaced by now.
+void Scrutineer::check_late_replicas(const hub::State& state) {
+  std::set<protocol::TaskKey> waiting;
+  for (const protocol::TaskKey& key : state.ballots.keys()) {
+    const hub::Ballot& ballot = state.ballots.at(key);
+    const hub::Task* task = state.jobs.find_task(key);
+    if (task == nullptr || !can_be_joined(state, *task) || !state.io.is_connected()) continue;
+    const auto on_time = std::ranges::count_if(ballot.copies, [&](const auto& entry) {
+      return !entry.second.is_awaited() || !hub::is_late(state, *task, ballot, entry.second);
+    });
+    if (on_time >= ballot.replication.quorum) continue;
+    waiting.insert(key);
+    if (waits_for_late_.contains(key))
+      world_.violate("the vote on " + key.partition.text +
+                     " waits for a late replica, although another is free");
+  }
+  waits_for_late_ = std::move(waiting);
+}
+
+void Scrutineer::note_tie(const hub::State& state, const protocol::Verdict& verdict) {
+  const hub::Task* task = state.jobs.find_task(verdict.task);
+  if (verdict.outcome != static_cast<std::uint32_t>(protocol::Verdict::Outcome::split) ||
+      task == nullptr || !can_be_joined(state, *task))
+    return;
+  const hub::Ballot& ballot = state.ballots.at(verdict.task);
+  if (ballot.number == verdict.number && std::ssize(ballot.copies) < ballot.replication.max_votes())
+    must_go_on_ = verdict.task;
 }
 
 // What the partition was made of, if it is still there.
@@ -131,6 +176,10 @@ void Scrutineer::after(const hub::State& state) {
     world_.violate(worker.text + " has lied to a quorum of its own arithmetic, and is not named");
   }
   must_be_named_.clear();
+  if (const auto tied = std::exchange(must_go_on_, std::nullopt);
+      tied && !state.ballots.contains(*tied))
+    world_.violate("a tie ends the vote on " + tied->partition.text +
+                   ", although a further replica could break it");
   // A vote in doubt is not checked any further once the outputs to compare it with are deleted.
   std::erase_if(will_be_named_, [&](const auto& lie) {
     const hub::Job* job = state.jobs.find(lie.second);
@@ -159,6 +208,7 @@ void Scrutineer::on_send(const hub::State& state, const hub::Send& send) {
   const WorkerId worker(send.to.id);
   check_unseen(state, worker, *run);
   check_standby(state, worker, *run);
+  check_quorum(state, run->task);
   if (given_.emplace(run->task, worker).second && is_early_report(state, run->task))
     world_.violate("the report of job " + run->task.job.text + " begins before all verdicts");
 }
@@ -172,6 +222,20 @@ void Scrutineer::check_ballot(const hub::State& state, const hub::Send& send,
     if (!vote.counts || !is_quarantined(state, vote.worker)) continue;
     world_.violate("the vote of " + vote.worker.text + ", which is in quarantine, is counted");
   }
+}
+
+// In the mode `majority`, a task's first ballot begins with a quorum.
+void Scrutineer::check_quorum(const hub::State& state, const protocol::TaskKey& key) {
+  const hub::Task* task = state.jobs.find_task(key);
+  if (task == nullptr || !task->is(hub::Task::State::voting) || world_.asks_all_replicas ||
+      !task->partition().replication.has_reserves() || task->failures() + task->tie().count > 0)
+    return;
+  const hub::Ballot& ballot = state.ballots.at(key);
+  const auto first_voters = std::ranges::count_if(ballot.copies, [&](const auto& entry) {
+    return !entry.second.has_joined && !has_lied(state, entry.first);
+  });
+  if (first_voters > ballot.replication.quorum)
+    world_.violate("more than a quorum computes " + key.partition.text + " without a reason");
 }
 
 // Who sees a result may repeat it.

@@ -44,6 +44,9 @@ class Scrutineer {
   };
 
   void note_verdict(const hub::State& state, const protocol::Verdict& verdict);
+  void note_tie(const hub::State& state, const protocol::Verdict& verdict);
+  void check_late_replicas(const hub::State& state);
+  void check_quorum(const hub::State& state, const protocol::TaskKey& key);
   void note_lies(const JobId& job, const std::vector<Vote>& votes, std::size_t quorum,
                  const std::map<WorkerId, Made>& honest);
   [[nodiscard]] std::optional<std::map<std::string, Blob>> inputs_of(
@@ -60,6 +63,8 @@ class Scrutineer {
   bool all_is_well_ = false;
   std::set<WorkerId> must_be_named_;                    // after this step
   std::set<std::pair<WorkerId, JobId>> will_be_named_;  // at the end, if they are there
+  std::optional<protocol::TaskKey> must_go_on_;         // Its ballot must survive this step.
+  std::set<protocol::TaskKey> waits_for_late_;          // At the previous tick.
   // Of this life of the hub: who was given what.
   std::set<std::pair<protocol::TaskKey, WorkerId>> given_;
 };

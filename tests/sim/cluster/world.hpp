@@ -55,6 +55,7 @@ struct World {
   test::Disk disk;                // the hub's
   std::int64_t disk_free = std::int64_t{1} << 40U;
   bool are_workers_repaired = false;
+  bool asks_all_replicas = false;   // The user deploys with the mode `all`.
   std::set<Digest> tolerable_lies;  // too small to count among different arithmetic
   std::string violation;
 };

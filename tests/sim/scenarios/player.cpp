@@ -142,6 +142,7 @@ class Player {
       order.replication =
           to_json(Replication{Replication::Mode::majority, replicas, replicas / 2 + 1});
     const protocol::ModelOptions options{.fixed_objective = !order.objective.empty(),
+                                         .all_replicas = line.take("mode") == "all",
                                          .strategy = line.take("strategy")};
     command(protocol::PartPut{order.files[0].digest, kPlaceholder.size(), 0, kPlaceholder});
     command(protocol::DeployWithOptions{order, protocol::encode_options(options)});

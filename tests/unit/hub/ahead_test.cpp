@@ -127,7 +127,7 @@ TEST_F(HubAhead, WhatIsVotedOnWaitsForTheVote) {
   w.deploy();
   w.infer("job1");
   w.run_dry();
-  EXPECT_EQ(w.computed("job1", "v01"), 3);
+  EXPECT_EQ(w.computed("job1", "v01"), 2);
   expect_right_answer();
 }
 

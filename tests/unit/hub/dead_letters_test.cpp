@@ -164,7 +164,7 @@ TEST_F(DeadLetters, ALastWillDoesNotCountIfItsProcessReturns) {
 
 // They had it all at the same time: none of them alone.
 TEST_F(DeadLetters, ReplicasThatAreLostTogetherProveNothing) {
-  partition::replicate(w_.plan, {partition::Replication::Mode::majority, 5, 3});
+  partition::replicate(w_.plan, {partition::Replication::Mode::all, 5, 3});
   w_.deploy();
   start_ballot("job");
   std::set<std::string> replicas;

@@ -86,7 +86,7 @@ class Doubts : public testing::Test {
 };
 
 TEST_F(Doubts, TheAnswerDoesNotWaitForTheValuesThatTellWhoLies) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(3);
   say(Outcome::agreed, {"w1", "w2"});
   say(Outcome::values, {"w1", "w3"});
@@ -103,7 +103,7 @@ TEST_F(Doubts, TheAnswerDoesNotWaitForTheValuesThatTellWhoLies) {
 }
 
 TEST_F(Doubts, WhoProvesToDifferIsNamedAfterTheResultIsStored) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(3);
   say(Outcome::agreed, {"w1", "w2"});
   say(Outcome::values, {"w1", "w3"});
@@ -120,7 +120,7 @@ TEST_F(Doubts, WhoProvesToDifferIsNamedAfterTheResultIsStored) {
 
 // Those of 0.1.0 compare by what the ballot says, and do not look at the largest value.
 TEST_F(Doubts, AVoterIsToldTheToleranceBeforeTheValues) {
-  begin(Mode::majority);
+  begin(Mode::all);
   const std::vector<float> values{0, -50'000, 3};
   w.workers.at("w3").lie = [&](const Blob&) { return Blob::of(values); };
   run_until_voted(3);
@@ -140,7 +140,7 @@ TEST_F(Doubts, AVoterIsToldTheToleranceBeforeTheValues) {
 }
 
 TEST_F(Doubts, WhoProvesToAgreeHasAgreed) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(3);
   const protocol::Ballot first = w.ballots.back();
   say(Outcome::agreed, {"w1", "w2"});
@@ -152,7 +152,7 @@ TEST_F(Doubts, WhoProvesToAgreeHasAgreed) {
 }
 
 TEST_F(Doubts, ADoubtThatNobodyResolvesEndsWithoutAWord) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(3);
   say(Outcome::agreed, {"w1", "w2"});
   w.run_dry();
@@ -164,7 +164,7 @@ TEST_F(Doubts, ADoubtThatNobodyResolvesEndsWithoutAWord) {
 }
 
 TEST_F(Doubts, ADoubtEndsWhereTheResultIsNotKeptAnyMore) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(3);
   const protocol::Ballot first = *last_of_v01();
   say(Outcome::agreed, {"w1", "w2"});
@@ -188,7 +188,7 @@ TEST_F(Doubts, ADoubtEndsWhereTheResultIsNotKeptAnyMore) {
 // A message that was sent again when a connection was back, of a time when the same worker had the
 // same task of other inputs.
 TEST_F(Doubts, WhatWasSaidOfOtherInputsIsNoVoteAndNoLie) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(1);
   const protocol::Ballot shown = *last_of_v01();
   const protocol::Vote& vote = shown.votes.front();
@@ -206,7 +206,7 @@ TEST_F(Doubts, WhatWasSaidOfOtherInputsIsNoVoteAndNoLie) {
 }
 
 TEST_F(Doubts, AVoterThatTakesOverIsShownWhatIsInDoubt) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(3);
   const auto number = w.ballots.back().number;
   say(Outcome::agreed, {"w1", "w2"});
@@ -237,7 +237,7 @@ TEST_F(Doubts, AFirstResultThatIsInDoubtGivesWayToTheQuorums) {
 }
 
 TEST_F(Doubts, ABallotWhoseVerdictWasLostIsShownAgain) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(3);
   say(Outcome::values, {"w1", "w3"});
   w.run_dry();
@@ -247,7 +247,7 @@ TEST_F(Doubts, ABallotWhoseVerdictWasLostIsShownAgain) {
 }
 
 TEST_F(Doubts, AVoterWhoseHelloWasLostIsHeardTheNextTime) {
-  begin(Mode::majority);
+  begin(Mode::all);
   w.step(PeerStatus{kVoter, false});
   EXPECT_EQ(w.query("status")["voters"], 0);
   w.step(FromPeer{kVoter, protocol::VoterHello{"v1", true}});
@@ -258,7 +258,7 @@ TEST_F(Doubts, AVoterWhoseHelloWasLostIsHeardTheNextTime) {
 }
 
 TEST_F(Doubts, AVerdictOfAnEarlierRoundMeansNothing) {
-  begin(Mode::majority);
+  begin(Mode::all);
   run_until_voted(3);
   const protocol::Ballot old = w.ballots.back();
   say(Outcome::split, {});
@@ -277,7 +277,7 @@ TEST_F(Doubts, AVerdictOfAnEarlierRoundMeansNothing) {
 
 // Who has voted so far, and what they are asked to compute next.
 TEST_F(Doubts, NobodyIsShownAResultBeforeItHasVotedOnIt) {
-  begin(Mode::majority);
+  begin(Mode::all);
   w.workers.at("w3").lie = nullptr;
   w.workers.at("w3").mute = true;
   run_until_voted(2);
@@ -291,7 +291,7 @@ TEST_F(Doubts, NobodyIsShownAResultBeforeItHasVotedOnIt) {
 }
 
 TEST_F(Doubts, WhoIsNeededIsShownTheResultAndLosesItsVoteOnIt) {
-  begin(Mode::majority);
+  begin(Mode::all);
   w.workers.at("w3").mute = true;
   run_until_voted(2);
   say(Outcome::agreed, {"w1", "w2"});

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/cluster/protocol/compat.hpp"
+#include "common/cluster/security/secure_digest.hpp"
 #include "common/plan/partition/overlaps.hpp"
 #include "common/plan/partition/regions.hpp"
 
@@ -200,7 +201,7 @@ std::vector<Event> FakeWorker::try_compute(const TaskKey& key, Held& held) {
   }
   for (auto& [name, right] : outputs) {
     const Blob data = lie ? lie(right) : right;
-    Digest digest = digest_of(data.bytes());
+    Digest digest = digest_of((forges_digests ? right : data).bytes());
     if (lie_about_digests) digest.low ^= 1;
     held.outputs.emplace_back(protocol::TensorRef{name, data.size(), digest}, data);
   }
@@ -242,14 +243,20 @@ std::vector<Event> FakeWorker::results(const TaskKey& key, const Held& held) {
   protocol::TaskDone done{key, held.epoch, {}, compute_us, 0, made_of};
   for (const auto& [ref, data] : held.outputs) {
     done.outputs.push_back(ref);
+    if (held.run && std::ranges::count(held.run->shared, protocol::kSecureDigests) > 0 &&
+        !withholds_secure_digests) {
+      done.outputs.push_back({std::string(protocol::kSecureDigests) + ref.tensor, 0,
+                              seal::secure_digest_of(data.bytes())});
+    }
     if (held.run &&
         (held.run->digests_only || std::ranges::count(held.run->shared, ref.tensor) > 0))
       continue;
     const Blob sent = send_instead ? send_instead(data) : data;
     const std::uint64_t stream = ++last_stream_;
     events.emplace_back(TensorComing{peer(), stream, key, held.epoch, ref.tensor, sent.size()});
-    events.emplace_back(TensorArrived{
-        peer(), {key, held.epoch, ref.tensor, sent, digest_of(sent.bytes()), stream, sent.size()}});
+    const Digest digest = forges_digests ? ref.digest : digest_of(sent.bytes());
+    events.emplace_back(
+        TensorArrived{peer(), {key, held.epoch, ref.tensor, sent, digest, stream, sent.size()}});
   }
   events.emplace_back(FromPeer{peer(), done});
   return events;

@@ -49,6 +49,9 @@ class FakeWorker {
   // What it makes of a right output before it announces and sends it; of what it has announced.
   std::function<Blob(const Blob& right)> lie;
   std::function<Blob(const Blob& announced)> send_instead;
+  // Its wrong outputs have the digests of the right ones, as if it had computed a collision.
+  bool forges_digests = false;
+  bool withholds_secure_digests = false;
 
  private:
   struct Held {

@@ -58,7 +58,7 @@ class Voting : public testing::Test {
 };
 
 TEST_F(Voting, ThreeThatAgreeGiveTheAnswerAndSendItOnce) {
-  begin(Mode::majority, 3, 2, 3);
+  begin(Mode::all, 3, 2, 3);
   std::map<std::string, int> sent;
   w.infer("job");
   for (int i = 0; i < 10'000 && !w.state().jobs.empty(); ++i) {
@@ -131,7 +131,7 @@ TEST_F(Voting, ALiarIsNamedAndChangesNoAnswer) {
   for (const auto& lie : lies) {
     for (const char* liar : {"w1", "w2", "w3"}) {
       World fresh;
-      partition::replicate(fresh.plan, {Mode::majority, 3, 2});
+      partition::replicate(fresh.plan, {Mode::all, 3, 2});
       for (const char* id : {"w1", "w2", "w3"}) fresh.add_worker(id, true);
       fresh.deploy();
       // About layers only: who holds ingest and report is trusted.
@@ -181,7 +181,7 @@ TEST_F(Voting, WhoAnnouncesTheRightThingAndSendsAnotherIsALiar) {
 }
 
 TEST_F(Voting, ALiarIsNamedEvenWhenItVotesAfterTheJobHasEnded) {
-  begin(Mode::majority, 3, 2, 3);
+  begin(Mode::all, 3, 2, 3);
   w.workers.at("w3").lie = wrong;
   std::deque<World::Packet> held;
   w.infer("job");
@@ -357,7 +357,7 @@ TEST_F(Voting, TwoOfTwoThatDifferFailTooWhenTheFirstResultIsForwarded) {
 // A container may come back on another machine under its name: its vote is of the arithmetic of the
 // process that gave it.
 TEST_F(Voting, AVoteIsOfTheProcessThatGaveIt) {
-  begin(Mode::majority, 3, 2, 3);
+  begin(Mode::all, 3, 2, 3);
   w.workers.at("w1").info.isa = "another";
   for (const Event& event : w.workers.at("w1").hello()) w.step(event);
   w.run_dry();
@@ -463,7 +463,7 @@ TEST_F(Voting, TheFirstResultIsForwardedAtOnceAndRedoneWhenItProvesWrong) {
 }
 
 TEST_F(Voting, CheckpointsThatStayForALateVoteCountAsKept) {
-  begin(Mode::majority, 3, 2, 3);
+  begin(Mode::all, 3, 2, 3);
   for (auto& [id, worker] : w.workers) {
     worker.lie = [](const Blob& right) {
       if (!right.text().starts_with("t:")) return right;

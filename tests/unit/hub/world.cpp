@@ -358,7 +358,13 @@ void World::deploy() {
   const std::string onnx = "the model";
   const protocol::FileRef file{"model.onnx", onnx.size(), digest_of(std::string_view(onnx))};
   request(protocol::PartPut{file.digest, file.bytes, 0, Blob::copy_of(onnx)});
-  request(protocol::Deploy{1, ModelName("net"), {file}, ""});
+  const protocol::Deploy order{1, ModelName("net"), {file}, ""};
+  const partition::Partition* voted = partition::first_voted(plan);
+  if (voted != nullptr && voted->replication.mode == partition::Replication::Mode::all) {
+    request(protocol::DeployWithOptions{order, protocol::encode_options({.all_replicas = true})});
+  } else {
+    request(order);
+  }
   from_manager(protocol::SetPlan{ModelName("net"), {file}, partition::to_json(plan), {}});
   run_dry();
   route_all();
@@ -387,14 +393,14 @@ void World::route_all() {
       }
     }
     const auto& from = partition.safe_zone ? safe : all;
-    const auto wanted = static_cast<std::size_t>(partition.replication.replicas);
+    const auto wanted = static_cast<std::size_t>(partition.replication.holders());
     for (std::size_t i = 0; i < from.size() && routes.size() < wanted; ++i) {
       const WorkerId worker(from[turn++ % from.size()]);
       const bool taken = std::any_of(routes.begin(), routes.end(),
                                      [&](const auto& route) { return route.worker == worker; });
       if (!taken) routes.push_back({partition.name, worker, epoch_ + routes.size()});
     }
-    if (routes.size() < wanted) set.problem = "no worker";
+    if (std::ssize(routes) < partition.replication.replicas) set.problem = "no worker";
     set.routes.insert(set.routes.end(), routes.begin(), routes.end());
   }
   epoch_ += partition::kMaxReplicas;

@@ -11,6 +11,7 @@
 
 #include "common/base/random.hpp"
 #include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/replicas.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {
@@ -103,7 +104,7 @@ TEST(PlanFor, small_devices_do_not_slow_down_a_model_that_a_larger_one_holds) {
   for (const auto objective : {partition::Objective::latency, partition::Objective::throughput}) {
     EXPECT_TRUE(partition::is_fusable(*plan_for(graph, "m", devices, objective)));
     Wishes replicated;
-    replicated.replicas = 2;
+    replicated.replication = {.replicas = 2, .quorum = 2};
     EXPECT_FALSE(partition::is_fusable(
         *plan_for(graph, "m", devices, objective, Strategy::automatic, replicated)));
   }
@@ -413,13 +414,13 @@ TEST(Place, a_partition_that_names_its_worker_is_there_whenever_that_one_is) {
 
 TEST(Replicas, go_to_different_machines_while_there_is_room) {
   Plan plan = chain({part("a", 10, 1)});
-  plan.partitions[0].replication.replicas = 3;
+  plan.partitions[0].replication = {.replicas = 3, .quorum = 2};
   std::vector<Device> devices{device("a1", 64, true), device("a2", 64, true),
                               device("b1", 20, true), device("b2", 64, true)};
   for (Device& d : devices) d.machine = d.id.text.substr(0, 1);
   const Placement placement{{{PartitionName("a"), WorkerId("a1")}}, {}};
-  const auto replicas = place_replicas(plan, devices, placement, {}, {});
-  const auto& workers = replicas.workers_of.at(PartitionName("a"));
+  const auto replicas = with_reserves(plan, with_replicas(plan, placement, devices), devices);
+  const auto& workers = replicas.copies.at(PartitionName("a"));
   ASSERT_EQ(workers.size(), 2U);
   EXPECT_EQ(workers[0].text, "b2") << "the roomiest of the other machine";
   EXPECT_EQ(workers[1].text, "a2") << "then the roomiest of all";
@@ -428,12 +429,12 @@ TEST(Replicas, go_to_different_machines_while_there_is_room) {
 TEST(Replicas, of_a_stream_avoid_a_device_with_a_heavy_stage) {
   Plan plan = chain({part("a", 10, 1000), part("b", 10, 1000)});
   plan.objective = partition::Objective::throughput;
-  plan.partitions[0].replication.replicas = 2;
+  plan.partitions[0].replication = {.replicas = 2, .quorum = 2};
   const std::vector<Device> devices{device("first", 64, true), device("roomy", 512, true),
                                     device("idle", 64, true)};
   const Placement placement{
       {{PartitionName("a"), WorkerId("first")}, {PartitionName("b"), WorkerId("roomy")}}, {}};
-  EXPECT_EQ(place_replicas(plan, devices, placement, {}, {}).workers_of.at(PartitionName("a")),
+  EXPECT_EQ(with_replicas(plan, placement, devices).copies.at(PartitionName("a")),
             std::vector{WorkerId("idle")});
 }
 

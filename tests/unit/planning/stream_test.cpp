@@ -9,12 +9,15 @@
 #include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
+#include "common/plan/planning/replicas.hpp"
 #include "common/plan/planning/tuning.hpp"
 #include "common/vision/image/placement.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {
 namespace {
+
+using Mode = partition::Replication::Mode;
 
 class SplitStream : public testing::Test {
  protected:
@@ -28,13 +31,13 @@ class SplitStream : public testing::Test {
                           .hub = {.disk_rate = tuning::kCardWriteRate}});
     }
   }
-  StreamForecast deploy(int replicas = 1) {
+  StreamForecast deploy(int replicas = 1, Mode mode = Mode::majority) {
     Wishes wishes;
-    wishes.replicas = replicas;
+    wishes.replication = {mode, replicas, replicas / 2 + 1};
     plan_ = plan_for(graph_, "m", devices_, partition::Objective::throughput, Strategy::automatic,
                      wishes)
                 .value();
-    partition::replicate(plan_, {.replicas = replicas, .quorum = replicas / 2 + 1});
+    partition::replicate(plan_, wishes.replication);
     finish(graph_, plan_, devices_);
     return forecast_stream(plan_, place_alone(plan_, devices_), devices_);
   }
@@ -57,7 +60,29 @@ TEST_F(SplitStream, NoiseInTheSpeedsDoesNotChangeTheWrites) {
 }
 
 TEST_F(SplitStream, ThreeReplicasUseAllDevices) {
-  EXPECT_THAT(alone_s_ / deploy(3).interval_s, testing::AllOf(testing::Gt(1.4), testing::Le(2.0)));
+  EXPECT_THAT(alone_s_ / deploy(3, Mode::all).interval_s,
+              testing::AllOf(testing::Gt(1.4), testing::Le(2.0)));
+}
+
+TEST_F(SplitStream, AQuorumOfThreeReplicasCostsTwoRuns) {
+  EXPECT_THAT(alone_s_ / deploy(3).interval_s, testing::AllOf(testing::Gt(2.2), testing::Le(3.0)));
+}
+
+TEST_F(SplitStream, ReservesNeedNoMemoryAndPairsUseAllDevices) {
+  devices_.resize(4);
+  EXPECT_GT(alone_s_ / deploy(3).interval_s, 1.2);
+  const Placement all = place_alone(plan_, devices_);
+  const Placement regular = without_reserves(plan_, all, devices_);
+  EXPECT_NE(regular.copies, all.copies);
+  std::set<WorkerId> used;
+  for (const auto& part : plan_.partitions) {
+    if (!partition::has_layers(part.kind)) continue;
+    EXPECT_GE(holders_of(all, part.name).size(), 3U) << part.name.text;
+    const auto holders = holders_of(regular, part.name);
+    EXPECT_GE(holders.size(), 2U) << part.name.text;
+    used.insert(holders.begin(), holders.end());
+  }
+  EXPECT_EQ(used.size(), 4U);
 }
 
 TEST_F(SplitStream, CopiesGiveNoMachineASecondVote) {

@@ -107,7 +107,7 @@ constexpr std::array<std::uint64_t, kTypes> kReleased = {
     // 0.6.0
     0x4f0cfad04647222a,
     // 0.7.0
-    0x7684cb48ae5f75f6, 0x6ab36b69ddaa664e};
+    0x7a669812745a2ed8, 0x6ab36b69ddaa664e, 0x20f3b1a7b5f409bc};
 
 TEST_P(EveryMessage, has_the_frame_that_was_released) {
   const Blob frame = encode(samples().at(GetParam()));

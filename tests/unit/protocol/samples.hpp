@@ -107,8 +107,10 @@ inline std::vector<Message> samples() {
       ObservedCosts{model, 9, {{WorkerId("w1"), true, 0, 4, 0.25}}, {{"x", 0.5}}},
       AvoidedWorkers{{{model, WorkerId("w1")}}},
       HealthReport{{7, {task}, {}, 0, "text", 0},
-                   {{ProblemCode::cannot_load, "no memory", task.plan, task.partition}}},
+                   {{ProblemCode::cannot_load, "no memory", task.plan, task.partition}},
+                   {1, task.plan, task.partition, 20'000}},
       TaskFailure{task, 3, FailureCode::not_finite, "the scores are NaN"},
+      Reserves{2},
   };
 }
 

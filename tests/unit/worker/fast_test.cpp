@@ -9,6 +9,7 @@
 #include "services/worker/fast/features.hpp"
 #include "services/worker/fast/network.hpp"
 #include "services/worker/fast/part.hpp"
+#include "tests/unit/worker/bit_flips.hpp"
 #include "tests/unit/worker/small_graph.hpp"
 
 namespace hyps::worker::testing {
@@ -113,6 +114,17 @@ TEST_F(Fast, AnyChoiceOfLayersCanBeQuantised) {
     EXPECT_EQ(std::ranges::count(int8.nodes, "IntegerConv", &cnn::Node::op), std::ssize(layers));
     const double error = feature_error(run(int8), run(graph_));
     EXPECT_TRUE(error > 0 && error < 0.06) << bits << ": " << error;
+  }
+}
+
+TEST_F(Fast, TheSelfCheckCoversEachArithmetic) {
+  const bundle::Fast fast{32, quantised(onnx::quantisable_layers(graph_))};
+  for (const std::string name : {"fp32", "int8", "fp16", "int8+fp16"}) {
+    if (name.ends_with("fp16") && !engine_->has_fp16()) continue;
+    const int harmful =
+        count_harmful_flips(*open(fast, name).executable, input_of(graph_.inputs[0].shape), 200);
+    std::cout << name << ": " << harmful << " of 200 flips changed the output\n";
+    EXPECT_GT(harmful, 10) << name;
   }
 }
 

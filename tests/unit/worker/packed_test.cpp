@@ -13,6 +13,7 @@
 #include "common/plan/bundle/write.hpp"
 #include "common/plan/partition/partition.hpp"
 #include "services/worker/compute_thread.hpp"
+#include "services/worker/corruption.hpp"
 #include "services/worker/open_cached.hpp"
 #include "tests/unit/worker/small_graph.hpp"
 
@@ -118,13 +119,14 @@ TEST_F(WorkerPacked, AreMadeAnewWhenDamagedOrCutShort) {
 TEST_F(WorkerPacked, AreMadeAnewWhenTheyChangeWhileTheyAreUsed) {
   std::mutex mutex;
   std::vector<Event> told;
+  std::atomic<int> faults = 0;
   const auto count = [&] {
     const std::lock_guard lock(mutex);
     return told.size();
   };
   ComputeThread thread(engine::make_onednn_engine(1), *cache_, [&](const Event& event) {
     const std::lock_guard lock(mutex);
-    told.push_back(event);
+    std::holds_alternative<WeightsChanged>(event) ? void(++faults) : told.push_back(event);
   });
   const auto compute = [&](TaskId task) {
     const std::size_t before = count();
@@ -141,7 +143,26 @@ TEST_F(WorkerPacked, AreMadeAnewWhenTheyChangeWhileTheyAreUsed) {
   const auto file = packed().front();
   for (const std::streamoff at : {4099, 4103, 4107}) flip(file, at);
   EXPECT_EQ(compute(2), expected);
+  EXPECT_EQ(faults, 1);
   EXPECT_EQ(answer(), expected);
+}
+
+TEST_F(WorkerPacked, AreLoadedAgainWhenABitFlipsInAnIdleWorker) {
+  BoundedQueue<Event> events(8);
+  const auto next = [&] {
+    return events.pop_until(std::chrono::steady_clock::now() + std::chrono::minutes(1)).value();
+  };
+  const std::string expected = answer();
+  ComputeThread thread(
+      engine::make_onednn_engine(1), *cache_, [&](const Event& event) { events.push(event); },
+      Milliseconds(20));
+  thread.add(load_);
+  ASSERT_TRUE(std::holds_alternative<Loaded>(next()));
+  install_corruption_signals();
+  ASSERT_EQ(std::raise(kFirstCorruptionSignal + static_cast<int>(kCorruptibleSteps.size()) - 1), 0);
+  EXPECT_EQ(std::get<WeightsChanged>(next()).serial, 1U);
+  thread.add(Compute{1, {{1, {{"x", random_input(3).data}}}}});
+  EXPECT_EQ(std::get<Computed>(next()).outputs.at(0).data.text(), expected);
 }
 
 TEST_F(WorkerPacked, ServeTwoTasksAtATimeWithTheSameBits) {

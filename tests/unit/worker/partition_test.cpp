@@ -296,6 +296,43 @@ TEST(WorkerPartition, ThoseThatStreamAreAllLoadedAndShareTheRoom) {
   EXPECT_EQ(published<Heartbeat>(world.pass(1000)).at(0).resident_bytes, 68U + 6U);
 }
 
+TEST(WorkerPartition, AReserveTakesMemoryFromTheOthersOnlyWhileItIsInUse) {
+  auto settings = config(70);
+  settings.limits.bytes = 10;
+  World world(settings);
+  world.send(Connected{});
+  world.receive(protocol::Reserves{1});
+  world.assign({assigned("v1", 40), assigned("v2", 60)});
+  Needs large = kStreaming;
+  large.activations = 30;
+  for (const Serial serial : {1U, 2U}) {
+    world.send(Fetched{serial});
+    world.send(Loaded{serial, 40, 5, serial == 1 ? kStreaming : large});
+  }
+  const auto run = [&](const std::string& partition) {
+    compute(world, partition, "j" + partition);
+    return retained(world, 2, kStreaming).front();
+  };
+  EXPECT_EQ(retained(world, 2, kStreaming).front(), 28U);
+  EXPECT_LT(run("v2"), 28U);
+  EXPECT_EQ(run("v1"), 28U);
+}
+
+TEST(WorkerPartition, AChangedWeightIsReportedSeveralTimesUnderOneNumber) {
+  World world;
+  world.ready({assigned("v1")});
+  world.receive(protocol::hub_capabilities());
+  world.send(WeightsChanged{1, Milliseconds(20'000)});
+  world.send(WeightsChanged{1, Milliseconds(20'000)});
+  const protocol::WeightFault expected{1, PlanId("m@1"), PartitionName("v1"), 21'000};
+  EXPECT_EQ(published<protocol::HealthReport>(world.pass(1000)).at(0).fault, expected);
+  for (int i = 0; i < 10; ++i) world.pass(1000);
+  EXPECT_EQ(published<protocol::HealthReport>(world.pass(1000)).at(0).fault.number, 0U);
+  world.send(HubOnline{});
+  world.receive(protocol::hub_capabilities());
+  EXPECT_EQ(published<protocol::HealthReport>(world.pass(1000)).at(0).fault.number, 1U);
+}
+
 // With 14 each reads nothing again, with 28 it is faster still: 68 for them, as above.
 TEST(WorkerPartition, ThatReadNothingAgainComeBeforeFasterOnes) {
   Needs halves = kStreaming;

@@ -129,8 +129,14 @@ std::size_t OneDnnExecutable::common_bytes(const Constants& constants,
 }
 
 void OneDnnExecutable::keep_weights(std::size_t bytes) {
+  shared_->arena.trim();  // The weights may get the memory of another graph's activations.
   weights_.keep(bytes);
   for (const auto& step : steps_) step->trim(weights_);
+}
+
+void OneDnnExecutable::list_weights(WeightList& list) const {
+  weights_.list_resident(list);
+  for (const auto& step : steps_) step->list_weights(list);
 }
 
 void OneDnnExecutable::bind(std::vector<Binding> bindings) {

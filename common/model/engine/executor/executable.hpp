@@ -42,6 +42,7 @@ class OneDnnExecutable : public Executable {
   [[nodiscard]] Footprint footprint() const override { return footprint_; }
   void keep_weights(std::size_t bytes) override;
   void prefetch() override { weights_.prefetch(); }
+  void list_weights(WeightList& list) const override;
 
  private:
   struct InArena {

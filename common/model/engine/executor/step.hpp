@@ -45,6 +45,8 @@ class Step {
   // and give up what they made of constants that do not stay any more.
   virtual void trim(const Weights& /*weights*/) {}
   [[nodiscard]] virtual OwnMemory own_memory() const { return {}; }
+  // Appends the weights that the step keeps in its own memory.
+  virtual void list_weights(WeightList& /*list*/) const {}
 
   std::string label;  // what it is, for people who profile
 };

@@ -75,7 +75,10 @@ Weights::Weights(std::vector<PackedFile::Constant> constants,
     bytes_ += used;
     largest_bytes_ = std::max(largest_bytes_, states_[number].floats ? used + filed : used);
   }
-  if (files_.empty()) return;
+  if (files_.empty()) {
+    for (auto& constant : constants_) constant.digest = digest_of(constant.bytes.bytes());
+    return;
+  }
   seen_ = sightings();
   for (const std::size_t number : order) {
     Constant& state = states_[number];
@@ -95,6 +98,7 @@ Weights::Weights(std::vector<PackedFile::Constant> constants,
 void Weights::widen_for_good(std::size_t number) {
   Constant& state = states_[number];
   state.floats->make(state.floats->place());
+  state.floats_digest = digest_of(state.floats->place());
   look_at(number);
   advise(whole_pages(constants_[number].bytes.bytes()), MADV_DONTNEED);
 }
@@ -223,6 +227,7 @@ void Weights::finish_use(std::size_t number) {
   Constant& state = states_[number];
   if (state.stays != Stays::halves) look_at(number);
   if (state.stays == Stays::all) {  // made floats for the first time
+    state.floats_digest = digest_of(state.floats->place());
     advise(state.pages, MADV_DONTNEED);
     state.is_settled = true;
     return;
@@ -245,6 +250,16 @@ void Weights::look_at(std::size_t number) {
   const auto& [kind, bytes, digest, halves, file] = constants_[number];
   if (files_.empty() || bytes.empty()) return;
   if (digest_of(bytes.bytes()) != digest) changed_->store(true);
+}
+
+void Weights::list_resident(WeightList& list) const {
+  for (std::size_t number = 0; number < constants_.size(); ++number) {
+    const Constant& state = states_[number];
+    const PackedFile::Constant& constant = constants_[number];
+    if (state.stays == Stays::nothing || state.is_replaced || constant.bytes.empty()) continue;
+    list.push_back(state.uses_pages() ? LoadedWeights{constant.bytes.bytes(), constant.digest}
+                                      : LoadedWeights{state.floats->place(), state.floats_digest});
+  }
 }
 
 Status Weights::check() {

@@ -14,6 +14,7 @@
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
 #include "common/base/widened.hpp"
+#include "common/model/engine/loaded_weights.hpp"
 #include "common/model/engine/packed_file.hpp"
 
 namespace hyps::engine {
@@ -83,12 +84,15 @@ class Weights {
   // and what stays if its pages may have come from the disk again: when this process had to wait
   // for one since the last look, or somebody wrote to the file. Errors: corrupt.
   Status check();
+  // Appends the constants that stay, in the form in which runs read them.
+  void list_resident(WeightList& list) const;
 
  private:
   enum class Stays : std::uint8_t { nothing, halves, all };
   struct Constant {
     std::span<std::byte> pages;       // whole pages of it alone; empty: always stays
     std::unique_ptr<Widened> floats;  // of halves
+    Digest floats_digest;             // It is set once the floats stay.
     int uses = 0;                     // since begin()
     std::atomic<int> left{0};         // of them
     Stays stays = Stays::all;

@@ -32,7 +32,11 @@ class ConvolutionStep : public Step {
         x_(x),
         y_(y),
         constants_(std::move(constants)),
-        epilogue_(std::move(epilogue)) {}
+        epilogue_(std::move(epilogue)) {
+    if (!constants_.integer) return;
+    scaling_ = {LoadedWeights::of(std::as_bytes(std::span(constants_.integer->biases))),
+                LoadedWeights::of(std::as_bytes(std::span(constants_.integer->multipliers)))};
+  }
 
   void run(const Addresses& addresses, Pool& pool, Weights& weights) override {
     if (!packed_) pack(weights);
@@ -46,6 +50,10 @@ class ConvolutionStep : public Step {
   void prepare(Weights& weights) override { pack(weights); }
   void trim(const Weights& weights) override {
     if (!weights.stays(constants_.weights)) packed_.reset();
+  }
+  void list_weights(WeightList& list) const override {
+    list.insert(list.end(), scaling_.begin(), scaling_.end());
+    if (packed_ && packed_digest_) list.push_back({packed_->packed_weights(), *packed_digest_});
   }
   [[nodiscard]] OwnMemory own_memory() const override {
     const auto table = Convolution::table_bytes(form_);
@@ -68,6 +76,8 @@ class ConvolutionStep : public Step {
       packed_.emplace(form_, floats(constants_.weights),
                       constants_.bias ? floats(*constants_.bias) : nullptr);
     }
+    packed_digest_.reset();
+    if (weights.stays(constants_.weights)) packed_digest_ = digest_of(packed_->packed_weights());
     weights.after(used);
     weights.replaced(constants_.weights);
   }
@@ -78,6 +88,8 @@ class ConvolutionStep : public Step {
   const Constants constants_;
   const std::vector<PixelOp> epilogue_;
   std::optional<Convolution> packed_;
+  std::optional<Digest> packed_digest_;  // Weights that stream have none.
+  WeightList scaling_;
 };
 
 // If windows tile the rows, as in a patch embedding, each row of a window is one wide pixel.

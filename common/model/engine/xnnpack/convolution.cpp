@@ -4,6 +4,7 @@
 #include <xnnpack.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <exception>
 #include <mutex>
 #include <new>
@@ -27,8 +28,35 @@ void require_success(xnn_status status, const char* what) {
                                        static_cast<int>(status)));
 }
 
+// XNNPACK does not say where it packs the weights, so its allocations are recorded meanwhile.
+using Allocations = std::vector<std::span<const std::byte>>;
+thread_local Allocations* recorded_allocations = nullptr;
+
+void* allocate_aligned(void* /*context*/, std::size_t alignment, std::size_t bytes) {
+  void* memory = nullptr;
+  if (::posix_memalign(&memory, std::max(alignment, sizeof(void*)), bytes) != 0) return nullptr;
+  // An exception must not pass through XNNPACK, so the record does not grow.
+  if (recorded_allocations != nullptr &&
+      recorded_allocations->size() < recorded_allocations->capacity())
+    recorded_allocations->emplace_back(static_cast<const std::byte*>(memory), bytes);
+  return memory;
+}
+
+void deallocate(void* /*context*/, void* memory) {
+  if (recorded_allocations != nullptr)
+    std::erase_if(*recorded_allocations, [&](const auto& one) { return one.data() == memory; });
+  std::free(memory);
+}
+
 void start_library() {
-  static const xnn_status started = xnn_initialize(nullptr);
+  static const xnn_allocator kAllocator{
+      nullptr,
+      [](void*, std::size_t bytes) { return std::malloc(bytes); },
+      [](void*, void* memory, std::size_t bytes) { return std::realloc(memory, bytes); },
+      deallocate,
+      allocate_aligned,
+      deallocate};
+  static const xnn_status started = xnn_initialize(&kAllocator);
   require_success(started, "be started for");
 }
 
@@ -37,22 +65,32 @@ std::size_t size(std::int64_t value) { return static_cast<std::size_t>(value); }
 
 // The functions for each element type take the same arguments before and after their own.
 template <typename Create, typename... Own>
-xnn_operator_t create(Create* function, const ConvolutionForm& form, Own... own) {
+xnn_operator_t create(std::span<const std::byte>& packed, Create* function,
+                      const ConvolutionForm& form, Own... own) {
+  constexpr std::size_t kMaxAllocations = 16;
   start_library();
   const std::uint32_t flags = form.is_half ? XNN_FLAG_FP32_STATIC_WEIGHTS : 0;
   xnn_operator_t made = nullptr;
-  require_success(
-      function(narrow(form.pads_begin.height), narrow(form.pads_end.width),
-               narrow(form.pads_end.height), narrow(form.pads_begin.width),
-               narrow(form.kernel.height), narrow(form.kernel.width), narrow(form.strides.height),
-               narrow(form.strides.width), narrow(form.dilations.height),
-               narrow(form.dilations.width), narrow(form.groups), size(form.inputs),
-               size(form.outputs), size(form.x_stride), size(form.y_stride), own..., flags,
+  Allocations allocations;
+  allocations.reserve(kMaxAllocations);
+  recorded_allocations = &allocations;
+  const xnn_status status = function(
+      narrow(form.pads_begin.height), narrow(form.pads_end.width), narrow(form.pads_end.height),
+      narrow(form.pads_begin.width), narrow(form.kernel.height), narrow(form.kernel.width),
+      narrow(form.strides.height), narrow(form.strides.width), narrow(form.dilations.height),
+      narrow(form.dilations.width), narrow(form.groups), size(form.inputs), size(form.outputs),
+      size(form.x_stride), size(form.y_stride), own..., flags,
 #ifdef HYPS_XNNPACK_2024
-               nullptr, nullptr,
+      nullptr, nullptr,
 #endif
-               &made),
-      "make");
+      &made);
+  recorded_allocations = nullptr;
+  require_success(status, "make");
+  // Apart from the operator and its weights, there is at most a row of zeros for the padding.
+  for (const auto& one : allocations) {
+    if (one.data() != reinterpret_cast<const std::byte*>(made) && one.size() > packed.size())
+      packed = one;
+  }
   return made;
 }
 
@@ -84,16 +122,17 @@ void Convolution::Delete::operator()(xnn_operator* op) const { (void)xnn_delete_
 
 Convolution::Convolution(const ConvolutionForm& form, const float* weights, const float* bias)
     : form_(form),
-      operator_(form.is_half ? create(xnn_create_convolution2d_nhwc_f16, form, weights, bias,
-                                      form.least, form.most)
-                             : create(xnn_create_convolution2d_nhwc_f32, form, weights, bias,
-                                      form.least, form.most)) {}
+      operator_(form.is_half ? create(packed_weights_, xnn_create_convolution2d_nhwc_f16, form,
+                                      weights, bias, form.least, form.most)
+                             : create(packed_weights_, xnn_create_convolution2d_nhwc_f32, form,
+                                      weights, bias, form.least, form.most)) {}
 
 Convolution::Convolution(const ConvolutionForm& form, const std::int8_t* weights,
                          const Requantisation& with)
     : form_(form),
       is_integer_(true),
-      operator_(create(kCreateInteger, form, static_cast<std::int8_t>(with.input_zero_point), 1.0F,
+      operator_(create(packed_weights_, kCreateInteger, form,
+                       static_cast<std::int8_t>(with.input_zero_point), 1.0F,
                        with.multipliers.data(), weights, with.biases.data(),
                        static_cast<std::int8_t>(with.output_zero_point), 1.0F,
                        std::int8_t{INT8_MIN}, std::int8_t{INT8_MAX})) {}

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,9 @@ class Convolution {
   void run(
       const void* x, void* y, Pool& pool, const Finish& finish = [](auto&, auto&) {});
 
+  // The library's own copy of the weights and the bias.
+  [[nodiscard]] std::span<const std::byte> packed_weights() const { return packed_weights_; }
+
   // XNNPACK keeps a table of where each output pixel finds its inputs. Those that are large beside
   // the map are made anew for each run: that takes a hundredth of its time, and many layers' would
   // fill a small memory.
@@ -81,6 +85,7 @@ class Convolution {
   };
   ConvolutionForm form_;
   bool is_integer_ = false;
+  std::span<const std::byte> packed_weights_;  // Creating the operator sets it.
   std::unique_ptr<xnn_operator, Delete> operator_;
   std::vector<std::byte> workspace_;  // sums of depthwise windows that take several passes
 };

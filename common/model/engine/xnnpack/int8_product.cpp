@@ -28,6 +28,7 @@ class Int8ProductStep : public Step {
     form_.least = none.least;
     form_.most = none.most;
     bias_ = bias_row(builder, group, 1, form_.y_stride).values;
+    loaded_bias_ = LoadedWeights::of(std::as_bytes(std::span(bias_)));
     x_ = readable_beyond(builder, input, builder.place_plain(input));
     y_ = builder.define(output, plain_desc(builder.shape(output)));
     scratch_ = builder.scratch(lanes_ * panel_bytes());
@@ -44,6 +45,8 @@ class Int8ProductStep : public Step {
   [[nodiscard]] OwnMemory own_memory() const override {
     return {.running = lanes_ * panel_bytes()};
   }
+
+  void list_weights(WeightList& list) const override { list.push_back(loaded_bias_); }
 
   void run(const Addresses& addresses, Pool& pool, Weights& weights) override {
     pool.run(static_cast<int>(panels_.size()), [&](int piece, int lane) {
@@ -100,6 +103,7 @@ class Int8ProductStep : public Step {
   std::size_t lanes_;
   ConvolutionForm form_;
   std::vector<float> bias_;
+  LoadedWeights loaded_bias_;
   Place x_;
   Place y_;
   BufferId scratch_ = 0;

@@ -80,7 +80,8 @@ Plan or_uncut(Order order, Plan plan) {
   const auto can_hold = [&](const Device& device) {
     return device.safe_zone && uncut->partitions[1].memory_bytes() <= device.memory_bytes;
   };
-  if (std::ranges::count_if(order.devices, can_hold) < order.wishes.replicas) return plan;
+  if (std::ranges::count_if(order.devices, can_hold) < order.wishes.replication.replicas)
+    return plan;
   const auto seconds = [&](Plan any) {
     any = as_deployed(order, std::move(any));
     return forecast_of(any, place_alone(any, order.devices), order.devices, {}).by(order.objective);

@@ -17,7 +17,7 @@ class SharedStages {
       : layers_(partition::layers_of(order.graph)),
         reach_(partition::reach_of(order.graph, layers_,
                                    {partition::Threshold::Unit::bytes, order.budget})),
-        replicas_(order.wishes.replicas) {
+        runs_(order.wishes.replication.runs()) {
     for (const Device& device : order.devices) {
       if (device.quarantined || device.memory_bytes < order.budget) continue;
       ++devices_;
@@ -41,7 +41,7 @@ class SharedStages {
   [[nodiscard]] std::set<std::vector<std::string>> all_cuts() const {
     constexpr int kSteps = 48;  // They end at a quarter of the ideal rate.
     std::set<std::vector<std::string>> all;
-    const double ideal = replicas_ * boundaries_.back().work_before / std::max(devices_, 1);
+    const double ideal = runs_ * boundaries_.back().work_before / std::max(devices_, 1);
     for (const double hub_share : hub_shares_) {
       for (int step = 1; step <= kSteps; ++step)
         all.insert(cuts_within(ideal * std::pow(tuning::kIntervalStep, step), hub_share));
@@ -67,8 +67,8 @@ class SharedStages {
     const Boundary& from = boundaries_[begin];
     const Boundary& to = boundaries_[end];
     const double work = to.work_before - from.work_before + from.transfer_work + to.transfer_work;
-    return std::max(replicas_,
-                    std::ceil(replicas_ * work / limit + (end == layers_.size() ? hub_share : 0)));
+    return std::max(runs_,
+                    std::ceil(runs_ * work / limit + (end == layers_.size() ? hub_share : 0)));
   }
 
   // The cheapest cuts with which no device has more work per image than `limit`.
@@ -98,7 +98,7 @@ class SharedStages {
 
   std::vector<partition::Layer> layers_;
   std::vector<std::size_t> reach_;
-  double replicas_;
+  double runs_;
   std::vector<Boundary> boundaries_;  // There is one before each layer, and one at the end.
   // How much of a device the last stage leaves to the hub. The right share depends on the cuts.
   std::vector<double> hub_shares_{0};

@@ -60,8 +60,7 @@ std::optional<std::vector<std::string>> balanced_cuts(const cnn::Graph& graph,
 partition::Plan as_deployed(const Order& order, partition::Plan plan) {
   refine(order.graph, plan, order.devices);
   if (order.objective != partition::Objective::throughput) return plan;
-  const int replicas = order.wishes.replicas;
-  partition::replicate(plan, {.replicas = replicas, .quorum = replicas / 2 + 1});
+  partition::replicate(plan, order.wishes.replication);
   elide_decoded_image(order.graph, plan, order.devices);
   return plan;
 }
