@@ -26,10 +26,12 @@ inline std::string machine_id() {
 
 // Returns the bytes that a process ("self" or a PID) has caused to be written to disks, or 0.
 inline std::int64_t disk_bytes_written(const std::string& process) {
-  const std::string key = "\nwrite_bytes:";
   const std::string text = read_proc_file("/proc/" + process + "/io").value_or("");
-  const std::size_t at = text.find(key);
-  return at == std::string::npos ? 0 : std::strtoll(&text[at + key.size()], nullptr, 10);
+  const auto field = [&](const std::string& key) -> std::int64_t {
+    const std::size_t at = text.find(key);
+    return at == std::string::npos ? 0 : std::strtoll(&text[at + key.size()], nullptr, 10);
+  };
+  return field("\nwrite_bytes:") - field("\ncancelled_write_bytes:");
 }
 
 }  // namespace hyps

@@ -176,6 +176,13 @@ bool ReplicatedStore::has_backlog() const {
   return ledger_.uncommitted_bytes() >= kBacklogBytes || parts_.local->has_backlog();
 }
 
+std::vector<std::string> ReplicatedStore::lost_keys() const {
+  std::vector<std::string> keys = parts_.local->lost_keys();
+  std::erase_if(
+      keys, [&](const std::string& key) { return parts_.placement_of(key) != Placement::local; });
+  return keys;
+}
+
 Status ReplicatedStore::sync() {
   // This is only backpressure for checkpoints, so a failure must not refuse a job.
   if (parts_.local->has_backlog()) (void)parts_.local->sync();

@@ -59,6 +59,7 @@ class ReplicatedStore final : public store::Store {
   using Store::write;
   Status sync() override;
   [[nodiscard]] bool has_backlog() const override;
+  [[nodiscard]] std::vector<std::string> lost_keys() const override;
   // Errors: also overloaded, while no node with the value is reachable.
   Result<Blob> get(std::string_view key) const override;
   Status scan(std::string_view prefix,

@@ -84,6 +84,9 @@ void declare_bounds(runtime::Schema& schema, Config& c) {
   schema.integer("keep_events_hours", &c.keep_events_hours, 0, 100'000,
                  "Maximum age, in hours, of camera events and their pictures. 0 keeps the latest "
                  "10,000 whatever their age");
+  schema.integer("checkpoint_sync_ms", &c.checkpoint_sync_ms, 0, 3'600'000,
+                 "Age from which a checkpoint survives a power cut. Younger ones need not reach "
+                 "the disk. 0 writes every checkpoint to it");
   schema.integer("keep_feature_maps", &c.keep_feature_maps, 0, 1'000'000,
                  "Number of successful jobs whose feature maps are kept");
   schema.integer("keep_feature_maps_hours", &c.keep_feature_maps_hours, 1, 100'000,

@@ -63,6 +63,7 @@ struct Config {
   std::int64_t disk_reserve_bytes = 256LL << 20;
   std::int64_t keep_finished_jobs = 1000;
   std::int64_t keep_failed_jobs = 100;
+  std::int64_t checkpoint_sync_ms = 30'000;
   std::int64_t keep_feature_maps = 16;
   std::int64_t keep_feature_maps_hours = 24;
   std::int64_t keep_feature_maps_percent = 20;

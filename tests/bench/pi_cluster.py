@@ -12,10 +12,11 @@ import time
 from pathlib import Path
 
 import paho.mqtt.client as mqtt
+from writeback import Writeback
 
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("HYPS_BIN", ROOT / "build/release/bin"))
-BROKER = "10.77.0.2"
+BROKER, METRICS_PORT = "10.77.0.2", 9184
 
 
 def output_of(*command):
@@ -29,7 +30,7 @@ def enter_network(file):
 class PiCluster(contextlib.ExitStack):
     """The calling thread enters the cluster's network, so each cluster needs its own thread."""
 
-    def start(self, devices, memory, profile, cores):
+    def start(self, devices, memory, profile, cores, rate="1gbit"):
         """A single device is the baseline, so it gets a fast disk."""
         self.name = f"pis{threading.get_native_id()}"
         self.testbed = [ROOT / "tests/testbed/testbed", "--name", self.name]
@@ -38,7 +39,7 @@ class PiCluster(contextlib.ExitStack):
         self.callback(lambda: [process.wait() for process in self.processes])
         self.callback(output_of, *self.testbed, "down")
         facts = dict(line.split("=") for line in output_of(
-            *self.testbed, "up", "--devices", devices, "--rate", "1gbit", "--cpu", cores,
+            *self.testbed, "up", "--devices", devices, "--rate", rate, "--cpu", cores,
             "--profile", profile, "--card", 30_000_000 if devices > 1 else 10**10).split())
         self.card, self.slowdown = facts["TESTBED_CARD"], float(facts["TESTBED_SLOWDOWN"])
         self.callback(enter_network, self.enter_context(open("/proc/thread-self/ns/net")))
@@ -47,7 +48,11 @@ class PiCluster(contextlib.ExitStack):
         settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
         (self.home / "broker.conf").write_text("user root\n" + settings)
         self.spawn(1, "/usr/sbin/mosquitto", "-c", "broker.conf")
-        self.service(1, "hub", f"data_folder={self.card}/hub")
+        self.writeback = Writeback(f"{self.card}/hub/recent", self.slowdown)
+        self.writeback.start()
+        self.callback(self.writeback.stop)
+        self.service(1, "hub", f"data_folder={self.card}/hub", f"metrics_address={BROKER}",
+                     f"checkpoint_sync_ms={30_000 * self.slowdown:.0f}")
         self.service(1, "manager", "cache_dir=manager")
         self.manager = self.processes[-1]
         self.service(1, "voter")
@@ -55,6 +60,14 @@ class PiCluster(contextlib.ExitStack):
             self.service(i, "worker", f"id=w{i}", f"memory={memory}", "zone=safe",
                          f"cache_dir=w{i}")
         self.connect(devices)
+
+    def kill_hub(self):
+        """Starts it again at once."""
+        hub = self.processes[1]
+        hub.kill()
+        hub.wait()
+        with open(self.home / "log", "a") as log:
+            self.processes[1] = subprocess.Popen(hub.args, cwd=self.home, stdout=log, stderr=log)
 
     def spawn(self, device, *command):
         """hyps tells machines apart by their boot IDs, so each device gets its own."""

@@ -78,8 +78,13 @@ def rate_of(times):
     return 1 / linear_regression(range(len(times)), times).slope
 
 
+def predicted_mb(description):
+    return float(re.search(r"(\S+) MB per image", description)[1].lstrip("("))
+
+
 def measure(options, baseline, network, devices, memory, load):
-    """Returns the cluster's, the baseline's and the predicted images/s, and the MB per image."""
+    """Returns the cluster's, the baseline's and the predicted images/s, the MB per image and their
+    prediction, and the seconds until the plan was ready. Times are scaled to a Pi's."""
     in_flight = 1 if load == "one image" else 2 + 3 * devices
     with PiCluster() as cluster:
         cluster.start(devices, f"{memory}M", options.profile, CORES)
@@ -92,7 +97,7 @@ def measure(options, baseline, network, devices, memory, load):
             if is_settled(cluster):
                 break
             assert time.monotonic() < begin + 1200, "the stream did not reach its plan"
-        print(f"The plan was ready after {time.monotonic() - begin:.0f} s.", file=sys.stderr)
+        ready_s = (time.monotonic() - begin) / cluster.slowdown
         take(results, 0, in_flight + 1)
         while not baseline:
             assert next(results) < begin + 1200, "the baseline has no results"
@@ -103,7 +108,8 @@ def measure(options, baseline, network, devices, memory, load):
         print(text, cluster.hyps("get", "workers"), file=sys.stderr, flush=True)
     rates = (rate_of(times), rate_of([when for when in baseline if times[0] <= when <= times[-1]]),
              float(re.search(r"under load: (\S+)", text)[1]))
-    row = *(cluster.slowdown * rate for rate in rates), written / len(times) / 1e6
+    row = (*(cluster.slowdown * rate for rate in rates), written / len(times) / 1e6,
+           predicted_mb(text), ready_s)
     print("Measured:", *(f"{figure:.2f}" for figure in row), file=sys.stderr)
     return row
 
@@ -147,8 +153,8 @@ def main():
     os.chdir(os.environ["HYPS_NETWORKS"])
     options.profile = calibrated(options.profile)
     print_row(f"Profile {options.profile}", "Figure", "Target", "Images/s", "One device",
-              "Predicted", "MB per image")
-    print_row(*["---"] * 7)
+              "Predicted", "MB per image", "Predicted MB", "Seconds to the plan")
+    print_row(*["---"] * 9)
     for network, devices, memory, load, target in CASES:
         name = f"{network} on {devices} x {memory} MB, {load}"
         if not re.search(options.only, name):
@@ -156,13 +162,15 @@ def main():
         with one_device(options.profile, network) as baseline:
             rounds = [measure(options, baseline, network, devices, memory, load)
                       for _ in range(options.rounds)]
-        speedup, rate, alone, predicted, _ = median_low((row[0] / row[1], *row) for row in rounds)
-        print_row(name, speedup, target, rate, alone, "–" if load == "one image" else predicted,
-                  max(written for *_, written in rounds))
+        speedup, rate, alone, predicted, *written, ready_s = median_low(
+            (row[0] / row[1], *row) for row in rounds)
+        if load == "one image":
+            predicted = ready_s = "–"
+        print_row(name, speedup, target, rate, alone, predicted, *written, ready_s)
     for name, figure, target in (("DETR, seconds to plan for latency", planning_seconds, 5),
                                  ("DETR, time over the faster peer's", time_over_peers, 0.95)):
         if re.search(options.only, name):
-            print_row(name, figure(), target, *["–"] * 4)
+            print_row(name, figure(), target, *["–"] * 6)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from operation_test import FLOATING, floating_address_holders, start_keepalived
 sys.path.insert(0, str(ROOT / "tests/recovery"))
 from plain import Publisher, Subscriber, count  # noqa: E402
 
-QUICK = "first_machine", "floating_address", "follower"
+QUICK = "first_machine", "large_images", "floating_address", "follower"
 SPLIT = "--memory", "4M", "--objective", "throughput"
 
 
@@ -30,10 +30,10 @@ class Trial(contextlib.ExitStack):
         time.sleep(1)
 
     @contextlib.contextmanager
-    def streaming(self, rate):
+    def streaming(self, rate, **how):
         self.is_streaming = True
         thread = threading.Thread(target=self.publisher.stream,
-                                  args=(rate, lambda: self.is_streaming))
+                                  args=(rate, lambda: self.is_streaming), kwargs=how)
         thread.start()
         try:
             yield
@@ -128,6 +128,19 @@ def unsynced_window(site, options):
         return trial.finish()
 
 
+def large_images(site, options):
+    """Each image gets a file of its own, and the cut finds some of them unsynced."""
+    first = start_single_hub(site)
+    with Trial(site, first.address, options) as trial:
+        for _ in range(2 * options.cuts):
+            with trial.streaming(20, padding=bytes(400_000)):
+                trial.wait_for_new_results()
+                threading.Timer(0.5, setattr, (trial, "is_streaming", False)).start()
+                trial.cut(first, 1)
+            trial.finish()
+        return trial.finish()
+
+
 def floating_address(site, options):
     site.machines[0].start()
     site.heal()
@@ -170,7 +183,7 @@ def follower(site, options):
 
 def main():
     trials = {one.__name__: one for one in (first_machine, broker_with_backlog, floating_address,
-                                            follower, unsynced_window)}
+                                            follower, unsynced_window, large_images)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("trials", nargs="*", metavar="TRIAL", help=", ".join(trials))
     parser.add_argument("--cuts", type=int, default=10)

@@ -14,8 +14,8 @@ PHOTOS, KILLS = (10_000, 10) if os.environ.get("HYPS_LONG") else (900, 2)
 
 
 class Folder(unittest.TestCase):
-    def start(self, count, *workers):
-        site = self.site = start(self.enterContext(Installation()), *workers)
+    def start(self, count, *workers, **hub):
+        site = self.site = start(self.enterContext(Installation()), *workers, **hub)
         site.hyps("deploy", SHAPES)
         self.photos = site.home / "photos"
         self.photos.mkdir()
@@ -45,6 +45,18 @@ class Folder(unittest.TestCase):
             best, right = result["top"][0], undisturbed[i % len(IMAGES)]["top"][0]
             self.assertEqual(best["label"], right["label"])
             self.assertAlmostEqual(best["score"], right["score"], delta=1e-5)
+
+    def test_without_durability_lost_and_refused_photos_are_sent_again(self):
+        site = self.start(300, 2, "64M", max_volatile_bytes=20 * len(IMAGES[0][0]))
+        file = site.home / "all.csv"
+        file.touch()
+        site.spawn("infer", BIN / "hyps", "infer", "photos", "--save", file, "--durability", "none")
+        eventually(lambda: file.read_bytes().count(b"\n") >= 30, 60)
+        site.restart("hub")
+        self.assertEqual(site.processes["infer"].wait(300), 0, site.log("infer"))
+        rows = csv.DictReader(file.read_text().splitlines())
+        self.assertEqual(sorted((row["image"], row["state"]) for row in rows),
+                         [(f"photos/{i:05}.jpg", "done") for i in range(300)])
 
     def test_ctrl_c_leaves_one_ordered_array(self):
         site = self.start(500)

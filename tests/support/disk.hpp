@@ -57,6 +57,16 @@ class Disk {
       (void)(*store)->write(batch);
     }
   }
+  // A power cut takes a value that was in an unsynced tier, but not the rest of its batch.
+  void lose(const std::string& key) {
+    rot(key, std::nullopt);
+    lost_.push_back(key);
+  }
+  [[nodiscard]] std::vector<std::string> lost_keys() const {
+    std::vector<std::string> keys = lost_;
+    std::erase_if(keys, [&](const std::string& key) { return live_->get(key).ok(); });
+    return keys;
+  }
   [[nodiscard]] store::Store& now() { return *live_; }
   [[nodiscard]] const store::Store& synced() const { return *synced_; }
   [[nodiscard]] std::size_t unsynced() const { return unsynced_.size(); }
@@ -80,6 +90,7 @@ class Disk {
   std::unique_ptr<store::Store> live_ = store::make_memory_store();
   std::unique_ptr<store::Store> synced_ = store::make_memory_store();
   std::vector<std::vector<store::Batch>> unsynced_;
+  std::vector<std::string> lost_;
 };
 
 }  // namespace hyps::test

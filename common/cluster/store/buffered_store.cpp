@@ -119,6 +119,10 @@ class BufferedStore final : public Store {
   [[nodiscard]] std::int64_t free_bytes() const override { return disk_->free_bytes(); }
   [[nodiscard]] std::int64_t total_bytes() const override { return disk_->total_bytes(); }
   [[nodiscard]] std::string warning() const override { return disk_->warning(); }
+  [[nodiscard]] std::vector<std::string> lost_keys() const override {
+    (void)drain();
+    return disk_->lost_keys();
+  }
 
  private:
   // Waits until the disk has taken every write that is queued now, or has refused one.

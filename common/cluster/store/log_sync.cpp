@@ -14,8 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// RocksDB deletes a log only after its contents are in a synced table.
-Status sync_file(const fs::path& file, int (*sync)(int)) {
+Status sync_path(const fs::path& file, int (*sync)(int)) {
   const int fd = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
   const int error = fd >= 0 && sync(fd) == 0 ? 0 : errno;
   if (fd >= 0) ::close(fd);
@@ -36,6 +35,9 @@ Result<std::vector<fs::path>> logs_in(const fs::path& folder) {
 
 }  // namespace
 
+Status sync_file(const fs::path& file) { return sync_path(file, ::fdatasync); }
+Status sync_folder(const fs::path& folder) { return sync_path(folder, ::fsync); }
+
 Status LogSync::sync() {
   const std::lock_guard lock(mutex_);
   if (has_failed_) return Error{ErrorKind::io, "an earlier sync failed"};
@@ -44,15 +46,16 @@ Status LogSync::sync() {
   return status;
 }
 
+// RocksDB deletes a log only after its contents are in a synced table.
 Status LogSync::sync_logs() {
   HYPS_TRY(const auto logs, logs_in(folder_));
   std::uint64_t newest = newest_;
   for (const fs::path& log : logs) {
     const std::uint64_t number = std::strtoull(log.filename().c_str(), nullptr, 10);
-    if (number >= newest_) HYPS_CHECK(sync_file(log, ::fdatasync));
+    if (number >= newest_) HYPS_CHECK(sync_file(log));
     newest = std::max(newest, number);
   }
-  if (newest != newest_) HYPS_CHECK(sync_file(folder_, ::fsync));
+  if (newest != newest_) HYPS_CHECK(sync_folder(folder_));
   newest_ = newest;
   return {};
 }

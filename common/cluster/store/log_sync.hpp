@@ -10,6 +10,10 @@
 
 namespace hyps::store {
 
+// Both succeed if the path does not exist. Errors: io.
+Status sync_file(const std::filesystem::path& file);
+Status sync_folder(const std::filesystem::path& folder);
+
 class LogSync {
  public:
   explicit LogSync(std::filesystem::path folder) : folder_(std::move(folder)) {}

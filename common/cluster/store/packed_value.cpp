@@ -4,11 +4,11 @@
 
 #include "common/base/compression/compress.hpp"
 #include "common/base/memory.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace hyps::store {
 namespace {
 
-constexpr std::string_view kCheckpointPrefix = "c/";
 constexpr std::size_t kMinPackedBytes = std::size_t{64} << 10U;
 constexpr std::size_t kSampleBytes = std::size_t{16} << 10U;
 

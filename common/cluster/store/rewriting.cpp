@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/cluster/store/encryption.hpp"
+#include "common/cluster/store/image_files.hpp"
 #include "common/cluster/store/store.hpp"
 
 namespace hyps::store {
@@ -27,7 +28,7 @@ bool is_of_database(const fs::path& file) {
   return name == kFirstFile || name == "IDENTITY" || name.starts_with("MANIFEST-") ||
          name.starts_with("OPTIONS-") || name == "LOG" || name.starts_with("LOG.") ||
          extension == ".log" || extension == ".sst" || extension == ".blob" ||
-         extension == ".dbtmp";
+         extension == ".dbtmp" || extension == kImageExtension;
 }
 
 struct Files {
@@ -36,12 +37,24 @@ struct Files {
   std::int64_t room = 0;  // that it takes to rewrite them
 };
 
+std::vector<fs::directory_entry> entries_of(const std::vector<fs::path>& folders,
+                                            std::error_code& error) {
+  std::vector<fs::directory_entry> entries;
+  for (const fs::path& folder : folders) {
+    if (error || !fs::exists(folder, error)) continue;
+    for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error))
+      entries.push_back(*at);
+  }
+  return entries;
+}
+
 // Those that are not as wanted. Removes what an interrupted rewriting has left.
-Files find_files(const fs::path& folder, bool to_encrypted, std::error_code& error) {
+Files find_files(const std::vector<fs::path>& folders, bool to_encrypted, std::error_code& error) {
   Files files;
   std::int64_t largest = 0;
-  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    const fs::path& file = at->path();
+  for (const fs::directory_entry& entry : entries_of(folders, error)) {
+    if (error) break;
+    const fs::path& file = entry.path();
     if (file.extension() == kUnfinished && is_of_database(file.stem())) {
       fs::remove(file, error);
       continue;
@@ -49,12 +62,12 @@ Files find_files(const fs::path& folder, bool to_encrypted, std::error_code& err
     if (is_of_database(file) && has_torn_header(file)) fs::resize_file(file, 0, error);
     if (error) break;
     if (!is_of_database(file) || is_encrypted_file(file) == to_encrypted) continue;
-    const auto size = static_cast<std::int64_t>(at->file_size(error));
+    const auto size = static_cast<std::int64_t>(entry.file_size(error));
     if (error) break;
     files.paths.push_back(file);
     files.bytes += size;
     // The old form of a file that a backup has too stays.
-    if (at->hard_link_count(error) > 1) {
+    if (entry.hard_link_count(error) > 1) {
       files.room += size;
     } else {
       largest = std::max(largest, size);
@@ -101,10 +114,11 @@ Error cannot_rewrite(const fs::path& folder, const std::string& why) {
   return {ErrorKind::io, "cannot rewrite the store " + folder.string() + ": " + why};
 }
 
-Status rewrite_locked(const fs::path& folder, rocksdb::Env& encrypted, bool to_encrypted,
-                      const std::function<void(std::int64_t)>& begins) {
+Status rewrite_locked(const std::vector<fs::path>& folders, rocksdb::Env& encrypted,
+                      bool to_encrypted, const std::function<void(std::int64_t)>& begins) {
   std::error_code error;
-  const Files files = find_files(folder, to_encrypted, error);
+  const fs::path& folder = folders.front();
+  const Files files = find_files(folders, to_encrypted, error);
   const auto space = error ? fs::space_info{} : fs::space(folder, error);
   if (error) return cannot_rewrite(folder, error.message());
   if (files.paths.empty()) return {};
@@ -150,9 +164,13 @@ Status rewrite(const fs::path& folder, rocksdb::Env& encrypted, bool to_encrypte
   rocksdb::FileLock* lock = nullptr;
   const auto locked = encrypted.LockFile((folder / "LOCK").string(), &lock);
   if (!locked.ok()) return cannot_rewrite(folder, locked.ToString());
-  Status status = rewrite_locked(folder, encrypted, to_encrypted, begins);
+  Status status = rewrite_locked({folder, folder / kImagesFolder}, encrypted, to_encrypted, begins);
   (void)encrypted.UnlockFile(lock);
   return status;
+}
+
+Status repair_headers(const fs::path& folder, rocksdb::Env& encrypted) {
+  return rewrite_locked({folder}, encrypted, /*to_encrypted=*/true, {});
 }
 
 }  // namespace hyps::store

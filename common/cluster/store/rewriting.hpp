@@ -17,5 +17,7 @@ namespace hyps::store {
 // rewritten, if any. Errors: invalid (it has another key); overloaded (no room on the disk); io.
 Status rewrite(const std::filesystem::path& folder, rocksdb::Env& encrypted, bool to_encrypted,
                const std::function<void(std::int64_t)>& begins);
+// The same for an encrypted store whose image files are in use, and must be left alone.
+Status repair_headers(const std::filesystem::path& folder, rocksdb::Env& encrypted);
 
 }  // namespace hyps::store

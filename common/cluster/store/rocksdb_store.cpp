@@ -1,3 +1,5 @@
+#include "common/cluster/store/rocksdb_store.hpp"
+
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <rocksdb/cache.h>
@@ -13,6 +15,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <system_error>
@@ -26,7 +29,7 @@
 #include "common/cluster/store/packed_value.hpp"
 #include "common/cluster/store/reclaim.hpp"
 #include "common/cluster/store/rewriting.hpp"
-#include "common/cluster/store/store.hpp"
+#include "common/cluster/store/unsynced_env.hpp"
 
 namespace hyps::store {
 
@@ -40,8 +43,9 @@ constexpr char kHere = '=';
 constexpr const char* kInFiles = ">";  // The value's entry is in the column family of files.
 // Earlier releases print this name when they refuse to open the store.
 constexpr const char* kFilesFamily = "files-since-hyps-0.3.0";
-// This empty family does the same once a store has a compressed value.
+// These empty families do the same once a store has a compressed value, or a pointer.
 constexpr const char* kPackedFamily = "compressed-since-hyps-0.6.0";
+constexpr const char* kTiersFamily = "tiers-since-hyps-0.7.0";
 constexpr std::size_t kSmallBytes = 2048;
 
 std::string entry(char kind, std::string_view key) {
@@ -141,19 +145,29 @@ rocksdb::ColumnFamilyOptions file_options(rocksdb::ColumnFamilyOptions options) 
   return options;
 }
 
+rocksdb::Options unsynced_options(rocksdb::Env& env) {
+  rocksdb::Options options = small_device_options(env);
+  static_cast<rocksdb::ColumnFamilyOptions&>(options) = file_options(options);
+  options.write_buffer_size = 4U << 20U;  // Erased values stay in files until it is flushed.
+  options.bytes_per_sync = options.wal_bytes_per_sync = 0;
+  options.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
+  options.max_manifest_file_size = 1U << 20U;  // It grows with each of the frequent flushes.
+  return options;
+}
+
 struct Database {
   std::unique_ptr<rocksdb::DB> rocks;
   std::unique_ptr<rocksdb::ColumnFamilyHandle> records;
   std::unique_ptr<rocksdb::ColumnFamilyHandle> files;
-  std::unique_ptr<rocksdb::ColumnFamilyHandle> packed_marker;
+  std::map<std::string, std::unique_ptr<rocksdb::ColumnFamilyHandle>, std::less<>> markers;
   std::mutex marker_mutex;
 
-  rocksdb::Status mark_packed() {
+  rocksdb::Status mark(const char* name) {
     const std::lock_guard lock(marker_mutex);
-    if (packed_marker) return {};
+    if (markers.contains(name)) return {};
     rocksdb::ColumnFamilyHandle* family = nullptr;
-    rocksdb::Status status = rocks->CreateColumnFamily(rocks->GetOptions(), kPackedFamily, &family);
-    packed_marker.reset(family);
+    rocksdb::Status status = rocks->CreateColumnFamily(rocks->GetOptions(), name, &family);
+    if (status.ok()) markers[name].reset(family);
     return status;
   }
 };
@@ -166,7 +180,9 @@ Result<std::shared_ptr<Database>> open_database(const rocksdb::Options& options,
                                                       {kFilesFamily, file_options(options)}};
   std::vector<std::string> present;
   (void)rocksdb::DB::ListColumnFamilies(options, folder.string(), &present);
-  if (std::ranges::count(present, kPackedFamily) > 0) wanted.emplace_back(kPackedFamily, options);
+  for (const char* marker : {kPackedFamily, kTiersFamily}) {
+    if (std::ranges::count(present, marker) > 0) wanted.emplace_back(marker, options);
+  }
   const rocksdb::Status status =
       rocksdb::DB::Open(options, folder.string(), wanted, &families, &rocks);
   if (status.IsNoSpace()) {
@@ -177,7 +193,7 @@ Result<std::shared_ptr<Database>> open_database(const rocksdb::Options& options,
   db->rocks.reset(rocks);
   db->records.reset(families[0]);
   db->files.reset(families[1]);
-  if (families.size() > 2) db->packed_marker.reset(families[2]);
+  for (std::size_t i = 2; i < families.size(); ++i) db->markers[wanted[i].name].reset(families[i]);
   return db;
 }
 
@@ -197,9 +213,10 @@ Result<std::shared_ptr<rocksdb::Env>> prepare_files(const std::filesystem::path&
 
 class RocksStore final : public Store {
  public:
-  RocksStore(std::shared_ptr<rocksdb::Env> env, std::shared_ptr<Database> db,
-             std::filesystem::path folder, std::string warning)
+  RocksStore(std::shared_ptr<rocksdb::Env> env, rocksdb::Options options,
+             std::shared_ptr<Database> db, std::filesystem::path folder, std::string warning)
       : env_(std::move(env)),
+        options_(std::move(options)),
         db_(std::move(db)),
         folder_(std::move(folder)),
         warning_(std::move(warning)),
@@ -337,6 +354,7 @@ class RocksStore final : public Store {
       }
     }
     for (const auto& [key, value] : batch.puts) {
+      if (status.ok() && key.starts_with(kPointerPrefix)) status = db.mark(kTiersFamily);
       if (!status.ok()) break;
       const auto packed = pack_value(key, value);
       status = packed ? put_packed(db, key, *packed, changes) : put(db, key, value.text(), changes);
@@ -346,7 +364,7 @@ class RocksStore final : public Store {
 
   static rocksdb::Status put_packed(Database& db, const std::string& key, const PackedValue& value,
                                     rocksdb::WriteBatch& changes) {
-    rocksdb::Status status = db.mark_packed();
+    rocksdb::Status status = db.mark(kPackedFamily);
     if (status.ok()) status = changes.Put(entry(kKeyEntry, key), value.header);
     return status.ok() ? changes.Put(entry(kValueEntry, key), slice(value.bytes.text())) : status;
   }
@@ -472,8 +490,8 @@ class RocksStore final : public Store {
     const std::lock_guard lock(mutex_);
     if (db_.use_count() > 1) return false;
     db_.reset();
-    if (is_encrypted(folder_) && !rewrite(folder_, *env_, true, {}).ok()) return false;
-    auto opened = open_database(small_device_options(*env_), folder_);
+    if (is_encrypted(folder_) && !repair_headers(folder_, *env_).ok()) return false;
+    auto opened = open_database(options_, folder_);
     if (!opened.ok()) return false;
     db_ = std::move(opened).value();
     logs_.reset();
@@ -502,7 +520,8 @@ class RocksStore final : public Store {
   static constexpr std::int64_t kRoomToGoOn = 1 << 20;
 
   const std::shared_ptr<rocksdb::Env> env_;  // outlives db_
-  mutable std::mutex mutex_;                 // guards db_
+  const rocksdb::Options options_;
+  mutable std::mutex mutex_;  // guards db_
   std::shared_ptr<Database> db_;
   std::mutex revival_mutex_;  // Guards next_revival_.
   std::chrono::steady_clock::time_point next_revival_;
@@ -515,8 +534,18 @@ class RocksStore final : public Store {
 
 }  // namespace
 
-Result<std::unique_ptr<Store>> open_rocksdb(const std::filesystem::path& folder,
-                                            const Encryption& encryption) {
+Result<std::unique_ptr<Store>> open_unsynced_store(const std::filesystem::path& folder,
+                                                   const Encryption& encryption) {
+  HYPS_TRY(const auto base, prepare_files(folder, encryption));
+  auto env = without_syncs(*base);
+  const rocksdb::Options options = unsynced_options(*env);
+  HYPS_TRY(auto db, open_database(options, folder));
+  return std::unique_ptr<Store>(
+      std::make_unique<RocksStore>(std::move(env), options, std::move(db), folder, ""));
+}
+
+Result<MainStore> open_main_store(const std::filesystem::path& folder,
+                                  const Encryption& encryption) {
   std::error_code failed;
   std::filesystem::create_directories(folder, failed);
   if (failed == std::errc::no_space_on_device) {
@@ -540,10 +569,10 @@ Result<std::unique_ptr<Store>> open_rocksdb(const std::filesystem::path& folder,
     if (!db.ok()) return Error{db.error().kind, db.error().message + "; " + warning};
   }
   if (!db.ok()) return db.error();
-  auto store = std::make_unique<RocksStore>(std::move(env), std::move(db).value(), folder,
-                                            std::move(warning));
+  auto store = std::make_unique<RocksStore>(env, small_device_options(*env), std::move(db).value(),
+                                            folder, std::move(warning));
   store->migrate_files();
-  return std::unique_ptr<Store>(std::move(store));
+  return MainStore{std::move(store), std::move(env)};
 }
 
 }  // namespace hyps::store

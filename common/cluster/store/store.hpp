@@ -14,6 +14,7 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
+#include "common/base/time.hpp"
 
 namespace hyps::store {
 
@@ -38,6 +39,12 @@ struct Batch {
 // family, so that short-lived values never cause them to be rewritten.
 inline constexpr const char* kFilePrefix = "f/";
 
+// Checkpoints and images have tiers of their own, which spare the disk (README.md, "Tiers").
+inline constexpr const char* kCheckpointPrefix = "c/";
+inline constexpr std::size_t kMinRecentBytes = std::size_t{16} << 10U;
+inline constexpr std::size_t kMinImageFileBytes = std::size_t{256} << 10U;
+inline constexpr Milliseconds kMaxUnsyncedAge{30'000};
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -46,7 +53,7 @@ class Store {
   virtual Status write(std::span<const Batch> batches) = 0;
   Status write(const Batch& batch) { return write(std::span(&batch, 1)); }
   // What was written before is on disk when it returns; others write meanwhile. Errors: io (any of
-  // it may be lost).
+  // it may be lost). Recent checkpoints are exempt; see open_rocksdb().
   virtual Status sync() = 0;
   // Errors: not_found; corrupt; io.
   virtual Result<Blob> get(std::string_view key) const = 0;
@@ -72,6 +79,9 @@ class Store {
   [[nodiscard]] virtual std::int64_t written_bytes() const { return 0; }
   // What was wrong at opening and was got over: to be told to people. Empty: nothing.
   [[nodiscard]] virtual std::string warning() const { return {}; }
+  // The keys whose unsynced values a power cut has taken, although the rest of their batch
+  // survived. They read as absent, and are listed here until they are deleted or written again.
+  [[nodiscard]] virtual std::vector<std::string> lost_keys() const { return {}; }
 };
 
 // Whether nobody reads a store's files without its key.
@@ -91,7 +101,10 @@ bool is_encrypted(const std::filesystem::path& folder);
 // was is kept beside it, what comes after the damage is lost, and warning() says so. Errors: io;
 // corrupt (damaged beyond that; says where the copy is); overloaded (the disk is full, or has no
 // room to rewrite the store); invalid (it is encrypted, and not with this key).
+// A large checkpoint is synced only by the time it has lived for `max_unsynced_age`, unless that is
+// zero or its batch asks for a sync.
 Result<std::unique_ptr<Store>> open_rocksdb(const std::filesystem::path& folder,
-                                            const Encryption& encryption = {});
+                                            const Encryption& encryption = {},
+                                            Milliseconds max_unsynced_age = kMaxUnsyncedAge);
 
 }  // namespace hyps::store

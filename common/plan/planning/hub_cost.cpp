@@ -10,17 +10,21 @@
 #include "common/plan/planning/wire.hpp"
 
 namespace hyps::planning {
-namespace {
 
-// Everything goes to RocksDB's log. What still exists when the write buffer is full is written
-// again: the image, and about half of the checkpoints of the running jobs.
-double written_bytes_of(double image, double checkpoints, double running_jobs) {
+// A value in RocksDB's log is written again if it still exists when the write buffer is full.
+// Checkpoints get there only if they live long (common/cluster/store/README.md, "Tiers").
+DiskCost disk_cost_of(const HubCost& hub, const Device& any, double latency_s,
+                      double running_jobs) {
+  const bool is_file = any.picture_bytes >= tuning::kImageFileBytes;
+  const double old_share =
+      1 - tuning::kCheckpointSyncS / std::max(latency_s, tuning::kCheckpointSyncS);
+  const double logged = (is_file ? 0 : any.picture_bytes) + old_share * hub.checkpoint_bytes;
   const double rewritten =
-      std::min(1.0, running_jobs * (image + checkpoints) / 2 / tuning::kWriteBufferBytes);
-  return tuning::kRecordBytesPerJob + 2 * image + checkpoints * (1 + rewritten);
+      std::min(1.0, (running_jobs + tuning::kKeptImages) * logged / tuning::kWriteBufferBytes);
+  const double bytes = tuning::kRecordBytesPerJob + logged * (1 + rewritten) +
+                       (is_file ? any.picture_bytes + tuning::kJournalBytesPerImageFile : 0);
+  return {bytes, any.hub.disk_rate > 0 ? bytes / any.hub.disk_rate : 0};
 }
-
-}  // namespace
 
 double hub_byte_s(const std::vector<Device>& devices, const Link& link) {
   if (devices.front().hub.link_rate > 0) return 1 / devices.front().hub.link_rate;
@@ -54,7 +58,7 @@ double hub_cpu_s(const partition::Plan& plan, bool fused, const Device& any) {
 }
 
 HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
-                    const std::vector<Device>& devices, const Link& link, double running_jobs) {
+                    const std::vector<Device>& devices, const Link& link) {
   const double hub_s = hub_byte_s(devices, link);
   const double image_bytes = devices.front().picture_bytes;
   const bool fused = is_fused(plan, placement);
@@ -86,10 +90,7 @@ HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
       checkpoint_bytes += stored_bytes_of(output, device);
     }
   }
-  const double disk_rate = devices.front().hub.disk_rate;
-  const double written = written_bytes_of(image_bytes, checkpoint_bytes, running_jobs);
-  return {std::max(in_s, out_s), disk_rate > 0 ? written / disk_rate : 0,
-          hub_cpu_s(plan, fused, devices.front()), written};
+  return {std::max(in_s, out_s), hub_cpu_s(plan, fused, devices.front()), checkpoint_bytes};
 }
 
 }  // namespace hyps::planning

@@ -267,7 +267,7 @@ double predict_latency_s(const partition::Plan& plan, const Placement& placement
   }
   if (last_s < 0) return std::numeric_limits<double>::infinity();
   const HubCost hub = hub_cost_of(partition::as_tasks(plan), placement, devices, link);
-  return std::max({last_s, hub.disk_s, hub.cpu_s});
+  return std::max({last_s, disk_cost_of(hub, devices.front(), last_s).seconds, hub.cpu_s});
 }
 
 }  // namespace hyps::planning

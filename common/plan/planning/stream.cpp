@@ -110,8 +110,7 @@ StreamForecast forecast_stream(const partition::Plan& plan, const Placement& giv
     }
   }
   set_times(tasks, devices, link);
-  const HubCost hub = hub_cost_of(partition::as_tasks(plan), placement, devices, link,
-                                  tuning::kJobsPerDevice * static_cast<double>(devices.size()));
+  const HubCost hub = hub_cost_of(partition::as_tasks(plan), placement, devices, link);
   std::vector<double> busy(devices.size());
   std::ranges::transform(devices, busy.begin(), [&](const Device& device) {
     return is_beside_hub(device, devices) ? hub.cpu_s : 0;
@@ -122,10 +121,13 @@ StreamForecast forecast_stream(const partition::Plan& plan, const Placement& giv
   const auto busiest = static_cast<std::size_t>(std::ranges::max_element(busy) - busy.begin());
   const std::vector<StreamForecast> limits{{hub.cpu_s, "the hub's processor"},
                                            {busy[busiest], "worker " + devices[busiest].id.text},
-                                           {hub.link_s, "the hub's link"},
-                                           {hub.disk_s, "the hub's disk"}};
+                                           {hub.link_s, "the hub's link"}};
   StreamForecast limit = std::ranges::max(limits, {}, &StreamForecast::interval_s);
-  limit.written_bytes = hub.written_bytes;
+  const double jobs = tuning::kJobsPerDevice * static_cast<double>(devices.size());
+  const DiskCost disk = disk_cost_of(hub, devices.front(), jobs * limit.interval_s, jobs);
+  if (disk.seconds > limit.interval_s) limit = {disk.seconds, "the hub's disk"};
+  limit.written_bytes = disk.bytes;
+  limit.checkpoint_bytes = hub.checkpoint_bytes;
   return limit;
 }
 

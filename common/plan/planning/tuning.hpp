@@ -45,7 +45,14 @@ inline constexpr double kDurableFactor = 2;
 // RocksDB writes again what still exists when this buffer is full.
 inline constexpr double kWriteBufferBytes = 16 << 20;
 // A job's records and the file system's journal add this much to its writes.
-inline constexpr double kRecordBytesPerJob = 60e3;
+inline constexpr double kRecordBytesPerJob = 70e3;
+// From this size, an image gets a file of its own, whose journal entries take this much.
+inline constexpr double kImageFileBytes = 256 << 10;
+inline constexpr double kJournalBytesPerImageFile = 48 << 10;
+// By default, the hub keeps the images of this many finished jobs.
+inline constexpr double kKeptImages = 16;
+// By default, a checkpoint reaches the disk at about this age.
+inline constexpr double kCheckpointSyncS = 22.5;
 // In a stream, each device computes one job while the next arrives.
 inline constexpr double kJobsPerDevice = 2;
 
@@ -75,8 +82,8 @@ inline constexpr double kWorthTiling = 0.85;
 inline constexpr double kWorthGathering = 0.99;
 // A fused task may be this much slower, because it spares the hub's card.
 inline constexpr double kWorthFusing = 1.1;
-// A stream's plan may be this much slower if it writes less.
-inline constexpr double kWorthFewerWrites = 1.1;
+// A stream's plan may be this much slower if its checkpoints are smaller.
+inline constexpr double kWorthSmallerCheckpoints = 1.1;
 // A new plan costs an upload and its loading, and predictions are imprecise.
 inline constexpr double kWorthReplacing = 0.8;
 // Less suffices once jobs have corrected the predictions.

@@ -129,7 +129,7 @@ std::string stream_text(const partition::Plan& plan, const Placement& placement,
   const double written = is_durable ? stream.written_bytes : 0;
   return fmt::format(
       "Predicted under load: {:.2f} frames per second\n"
-      "The bottleneck is {}. At that rate, the hub writes {:.0f} GB per day ({:.1f} MB per "
+      "The bottleneck is {}. At that rate, the hub writes {:.0f} GB per day ({:.2f} MB per "
       "image).\n",
       1 / stream.interval_s, stream.bottleneck, written / stream.interval_s * 86'400 / 1e9,
       written / 1e6);

@@ -18,6 +18,12 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t kBytesInFlight = 64U << 20U;  // they are kept until they are answered
 constexpr int kRepeatS = 5;
 
+bool is_refused_for_room(const nlohmann::json& json) {
+  const auto outcome = reply::read<reply::Outcome>(json);
+  return outcome && (outcome->error_code == protocol::FailureCode::queue_full ||
+                     outcome->error_code == protocol::FailureCode::broker_full);
+}
+
 }  // namespace
 
 Status Interview::run(Frames& frames, int timeout_s) {
@@ -127,6 +133,8 @@ Result<bool> Interview::take(const bus::Message& message) {
   auto json = parse_json_or_discard(message.payload.text());
   const auto question = open_.find(message.correlation);
   if (!json.is_object() || question == open_.end()) return false;
+  // It stays open, so that fewer images are in flight, until ask_again() sends it.
+  if (manner_.waits_for_room && is_refused_for_room(json)) return false;
   HYPS_CHECK(listener_.take(question->second.position, question->second.frame, std::move(json)));
   open_.erase(question);
   return true;

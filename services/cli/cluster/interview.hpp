@@ -33,6 +33,7 @@ class Interview {
     std::string source;
     std::string durability = {};  // Empty for the model's setting.
     bool keep_outputs = false;
+    bool waits_for_room = false;  // An image that a full queue refuses is sent again later.
   };
 
   Interview(Client& client, Manner manner, Listener listener)

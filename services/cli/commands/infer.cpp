@@ -33,6 +33,7 @@ Result<int> run(const Cli& cli, InferOptions options) {
   camera.confirm = options.confirm;
   HYPS_CHECK(fill(camera, options.regions));
   if (options.tracks) options.events = camera;
+  options.manner.waits_for_room = !options.save.empty();
   return infer(cli, options);
 }
 

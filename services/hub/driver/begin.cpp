@@ -153,7 +153,9 @@ void begin_jobs(JobPath& path, Restored& restored) {
   std::ranges::sort(restored.jobs, {}, [](const JobRecord& job) { return job.summary.sequence; });
   std::set<JobId> known;
   for (JobRecord& job : restored.jobs) {
-    if (is_internal(job.summary)) {
+    if (is_internal(job.summary) || restored.unaccepted.contains(job.summary.id)) {
+      for (const PartitionName& name : restored.unconfirmed[job.summary.id])
+        s.io.erase({unconfirmed_key(job.summary.id, name)});
       s.io.erase({job_key(job.summary.id)});  // its feature maps are orphans below
       continue;
     }

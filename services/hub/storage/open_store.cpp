@@ -77,7 +77,8 @@ Result<std::shared_ptr<store::Store>> open_store(const Config& config,
   HYPS_TRY(encryption.key, read_store_key(config));
   if (!encryption.key.empty()) warn_if_readable(config.store_key_file);
   for (bool is_told = false; !stopped.load(); is_told = true) {
-    auto store = store::open_rocksdb(config.data_folder, encryption);
+    auto store = store::open_rocksdb(config.data_folder, encryption,
+                                     Milliseconds(config.checkpoint_sync_ms));
     if (store.ok()) {
       if (!encryption.key.empty() && encryption.is_wanted) tell_readable_copies(config);
       return store::make_buffered_store(std::move(*store));

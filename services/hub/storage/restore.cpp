@@ -1,5 +1,6 @@
 #include "services/hub/storage/restore.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
@@ -120,11 +121,16 @@ Status read_files(const Store& store, Restored& out) {
   });
 }
 
-Status read_stored_tensors(const Store& store, const JobRecord& job, Restored& out) {
+Status read_stored_tensors(const Store& store, const JobRecord& job,
+                           const std::vector<std::string>& lost_keys, Restored& out) {
   const std::string prefix = feature_map_refs_of(job.summary.id);
   return each_record(store, prefix, out, [&](const std::string& tensor, const Blob& r) -> Status {
     HYPS_TRY(auto ref, decode_ref(tensor, r));
-    out.checkpoints[job.summary.id].push_back(std::move(ref));
+    if (std::ranges::count(lost_keys, feature_map_key(job.summary.id, tensor)) == 0) {
+      out.checkpoints[job.summary.id].push_back(std::move(ref));
+    } else if (tensor == partition::kImageTensor) {
+      out.unaccepted.insert(job.summary.id);
+    }
     return {};
   });
 }
@@ -141,9 +147,10 @@ Status read_jobs(const Store& store, Restored& out) {
     out.jobs.push_back(std::move(job));
     return {};
   }));
+  const std::vector<std::string> lost_keys = store.lost_keys();
   for (const JobRecord& job : out.jobs) {
     if (is_finished(job.summary.state)) continue;
-    HYPS_CHECK(read_stored_tensors(store, job, out));
+    HYPS_CHECK(read_stored_tensors(store, job, lost_keys, out));
   }
   HYPS_CHECK(store.scan_keys(kUnconfirmed, [&](std::string_view key) {
     const std::string_view rest = key.substr(std::string_view(kUnconfirmed).size());

@@ -27,6 +27,7 @@ struct Restored {
   std::vector<protocol::WorkerInfo> workers;
   std::vector<JobRecord> jobs;  // Finished and announced ones have only their summary.
   std::map<JobId, std::vector<protocol::TensorRef>> checkpoints;  // Of unfinished jobs.
+  std::set<JobId> unaccepted;  // A power cut came before their images were synced.
   std::set<JobId> unannounced;
   std::map<JobId, std::int64_t> feature_maps;  // their bytes, of every job that has some
   std::map<Digest, File> files;

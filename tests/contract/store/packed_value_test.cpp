@@ -35,7 +35,8 @@ TEST(PackedValue, TheFirstOneAddsTheFamilyThatOlderHubsRefuse) {
   const TemporaryFolder folder;
   for (const std::size_t period : {1U, 4U, 8U}) {
     const Blob map = sparse_words(period);
-    ASSERT_TRUE(open_rocksdb(folder.path()).value()->write(Batch{{{"c/j/t", map}}, {}, {}}).ok());
+    const Batch synced{{{"c/j/t", map}}, {}, {}, true};  // It goes to the main store at once.
+    ASSERT_TRUE(open_rocksdb(folder.path()).value()->write(synced).ok());
     EXPECT_TRUE(open_rocksdb(folder.path()).value()->get("c/j/t").value().text() == map.text());
     std::vector<std::string> families;
     ASSERT_TRUE(rocksdb::DB::ListColumnFamilies({}, folder.path(), &families).ok());

@@ -44,6 +44,7 @@ class HubProcess::Disk final : public store::Store {
     }
     const Status status = world_.disk.write(written);
     for (const store::Batch& batch : batches) {
+      if (status.ok()) hub_.ledger_.on_written(batch);
       hub_.say([&] { return "writes " + describe(batch) + (status.ok() ? "" : ": fails"); });
     }
     return status;
@@ -63,6 +64,9 @@ class HubProcess::Disk final : public store::Store {
     return world_.disk.now().scan_keys(prefix, found);
   }
   Status backup(const std::filesystem::path&) const override { return {}; }  // nobody asks for one
+  [[nodiscard]] std::vector<std::string> lost_keys() const override {
+    return world_.disk.lost_keys();
+  }
   [[nodiscard]] bool has_backlog() const override { return is_buffered_; }
   Status reclaim() override { return {}; }
   [[nodiscard]] std::int64_t free_bytes() const override { return world_.disk_free; }
@@ -238,7 +242,7 @@ hub::Rounds::Ports HubProcess::ports(Life& life) {
 }
 
 void HubProcess::on_start() {
-  auto restored = hub::read_records(world_.disk.now());
+  auto restored = hub::read_records(Disk(*this));
   if (!restored.ok()) return world_.violate("the store cannot be read");
   try {
     life_ = std::make_shared<Life>(*this, std::move(restored).value());
@@ -306,7 +310,17 @@ void HubProcess::on_crash() {
   const std::size_t unsynced = world_.disk.unsynced();
   const bool power_cut = world_.random.below(2) == 0;
   world_.disk.crash(power_cut ? world_.random.below(unsynced + 1) : unsynced);
+  if (power_cut) lose_recent_checkpoints();
   if (world_.random.below(4) == 0) change_leader();
+}
+
+// Any of them may be gone, even if later ones have survived.
+void HubProcess::lose_recent_checkpoints() {
+  (void)world_.disk.now().scan_keys(hub::kFeatureMaps, [&](std::string_view key) {
+    if (key.find("/@") == std::string::npos && world_.random.below(3) == 0)
+      world_.disk.lose(std::string(key));
+    return true;
+  });
 }
 
 // The next hub runs on another control node, which has only what is replicated.

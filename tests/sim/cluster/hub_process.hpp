@@ -42,6 +42,7 @@ class HubProcess final : public Process {
   void run(Work work);
   void end_round();
   void report(const hub::InvariantViolation& violation);
+  void lose_recent_checkpoints();
   void change_leader();
   void may_die();
 

@@ -208,7 +208,17 @@ void Ledger::note_image(const std::string& id, const Blob& image) {
   Job& job = jobs_[id];
   if (job.accepted) world_.violate("job " + id + " is accepted a second time");
   job.image = std::string(image.text());
-  job.written = ++written_;
+  job.sent_to_disk = ++written_;
+  if (is_volatile(id)) job.written = job.sent_to_disk;
+}
+
+// If a job is refused and its next write fails too, a restart can still find its first record.
+void Ledger::on_written(const store::Batch& batch) {
+  for (const auto& [key, value] : batch.puts) {
+    if (!key.starts_with(hub::kFeatureMaps) || !key.ends_with(partition::kImageTensor)) continue;
+    Job& job = jobs_[key.substr(2, key.find('/', 2) - 2)];
+    job.written = job.sent_to_disk;
+  }
 }
 
 // What is stored is what the whole network gives.

@@ -21,6 +21,7 @@ class Ledger {
     std::string image;
     std::string source;     // a camera that wants its newest picture; empty: all are wanted
     int written = 0;        // the how manieth
+    int sent_to_disk = 0;   // It becomes `written` if the write succeeds.
     bool accepted = false;  // and said so
     bool image_rotten = false;
     std::string answer;  // as first told
@@ -36,6 +37,7 @@ class Ledger {
   // REQUIRES: called before the effect is carried out; the state is the one after the step.
   void on_effect(const hub::State& state, const hub::Effect& effect);
   void after(const hub::State& state, const hub::Event& event, bool had_effects);
+  void on_written(const store::Batch& batch);
   // ---- told by others ----
   void on_broker(const bus::Message& message);
   void on_rot(const std::string& key);

@@ -6,14 +6,21 @@
 
 namespace hyps::sim {
 
-// Writes go to the page cache, and reach the card with the next sync.
+// Writes go to the page cache, and reach the card with the next sync. Large checkpoints never do.
 class HubNode::Card final : public store::Store {
  public:
   using Visit = std::function<bool(std::string_view, const Blob&)>;
   using VisitKey = std::function<bool(std::string_view)>;
 
   Status write(std::span<const store::Batch> batches) override {
-    for (const store::Batch& batch : batches) written_ += std::int64_t(batch.value_bytes());
+    for (const store::Batch& batch : batches) {
+      for (const auto& [key, value] : batch.puts) {
+        const bool is_recent = key.starts_with(store::kCheckpointPrefix) &&
+                               !key.ends_with(partition::kImageTensor) &&
+                               value.size() > store::kMinRecentBytes;
+        if (!is_recent) written_ += std::ssize(value.bytes());
+      }
+    }
     return memory_.write(batches);
   }
   double take_unsynced() {
@@ -45,13 +52,11 @@ HubNode::HubNode(Site& site)
 
 hub::Rounds::Ports HubNode::ports() {
   static constexpr Milliseconds kSyncLatency{10};
-  constexpr double kCompressedSize = 0.6;
   const auto card = std::make_shared<Card>();
   const auto aside = [this, card](const char* kind, const std::function<hub::Event()>& work) {
     Milliseconds time{1};
     if (std::string_view(kind) == "sync") {
-      const double bytes = kCompressedSize * card->take_unsynced();
-      time = kSyncLatency + site_.hardware.write(bytes, world_.clock.now());
+      time = kSyncLatency + site_.hardware.write(card->take_unsynced(), world_.clock.now());
     }
     later(time, [this, done = work()] {
       rounds_->take(done);

@@ -1,6 +1,7 @@
 // Jobs without durability, and durable jobs on a slow disk.
 #include <gmock/gmock.h>
 
+#include "services/hub/storage/keys.hpp"
 #include "tests/unit/hub/copies.hpp"
 
 namespace hyps::hub {
@@ -47,6 +48,23 @@ TEST_F(Durability, TheModelsSettingSurvivesARestartAndAJobOverridesIt) {
   EXPECT_EQ(w.query("model", "net")["durability"], "none");
   EXPECT_TRUE(w.answers("live").empty());
   EXPECT_FALSE(w.answers("kept").at(0).contains("durability"));
+}
+
+TEST_F(Durability, AJobWhoseImageWasNeverSyncedIsForgottenAndCanBeSentAgain) {
+  w.disk_syncs = false;
+  send("torn");
+  w.crash_hub(w.disk.unsynced());
+  ASSERT_EQ(w.disk.keys(job_key(JobId("torn"))), 1U);
+  w.disk.lose(feature_map_key(JobId("torn"), partition::kImageTensor));
+  w.disk_syncs = true;
+  w.start_hub();
+  w.settle();
+  EXPECT_TRUE(w.answers("torn").empty());
+  EXPECT_EQ(w.disk.keys(job_key(JobId("torn"))) + w.disk.keys(feature_map_refs_of(JobId("torn"))),
+            0U);
+  send("torn");
+  w.settle();
+  EXPECT_EQ(w.answers("torn").at(0)["state"], "done");
 }
 
 TEST_F(Durability, BadValuesAndTooManyImagesAreRefused) {

@@ -29,6 +29,7 @@ class TestStore final : public store::Store {
   Status reclaim() override { return {}; }
   [[nodiscard]] std::int64_t free_bytes() const override { return 0; }
   [[nodiscard]] std::int64_t total_bytes() const override { return 0; }
+  [[nodiscard]] std::vector<std::string> lost_keys() const override { return disk_.lost_keys(); }
   [[nodiscard]] bool has_backlog() const override { return has_backlog_; }
 
  private:

@@ -312,7 +312,7 @@ void World::crash_hub(std::size_t unsynced_kept) {
 
 void World::start_hub() {
   inbox_ = std::make_unique<bus::Inbox>("", Rounds::arriving(config), [](const bus::News&) {});
-  auto restored = read_records(disk.now());
+  auto restored = read_records(TestStore(disk, disk_buffers));
   ASSERT_TRUE(restored.ok());
   restored->violations = hub_violations;
   rounds_ = std::make_unique<Rounds>(config, std::move(restored).value(), seed_++, ports());

@@ -48,14 +48,14 @@ class SplitStream : public testing::Test {
   partition::Plan plan_;
 };
 
-TEST_F(SplitStream, NoiseInTheSpeedsDoesNotChangeTheWrites) {
+TEST_F(SplitStream, NoiseInTheSpeedsDoesNotChangeTheCheckpoints) {
   Random random(1);
-  const double usual = deploy().written_bytes;
+  const double usual = deploy().checkpoint_bytes;
   for (int round = 0; round < 5; ++round) {
     for (Device& device : devices_) device.gflops = random.uniform(17, 23);
     const StreamForecast stream = deploy();
     EXPECT_GT(alone_s_ / stream.interval_s, 4.2);
-    EXPECT_NEAR(stream.written_bytes, usual, usual / 4);
+    EXPECT_NEAR(stream.checkpoint_bytes, usual, usual / 4);
   }
 }
 
@@ -92,6 +92,14 @@ TEST_F(SplitStream, CopiesGiveNoMachineASecondVote) {
   }
   deploy(3);
   EXPECT_EQ(place_alone(plan_, devices_).copies.at(PartitionName("v01")).size(), 3U);
+}
+
+TEST_F(SplitStream, CheckpointsAreWrittenOnlyIfJobsAreSlow) {
+  for (Device& device : devices_) device.picture_bytes = 3e6;
+  EXPECT_THAT(deploy().written_bytes, testing::AllOf(testing::Gt(3e6), testing::Lt(3.2e6)));
+  for (Device& device : devices_) device.gflops = 0.02;
+  const StreamForecast slow = deploy();
+  EXPECT_GT(slow.written_bytes, 3e6 + slow.checkpoint_bytes);
 }
 
 TEST_F(SplitStream, TheBottleneckIsNamed) {

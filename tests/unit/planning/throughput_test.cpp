@@ -161,10 +161,14 @@ TEST(Throughput, a_network_that_does_not_fit_runs_on_copies_of_a_pipeline) {
 
 TEST(Throughput, the_link_and_the_disk_of_the_hub_are_limits) {
   const auto graph = network("squeezenet1_1");
-  const double written = 2 * tuning::kUsualPicture + 60e3;  // The log, a blob file and the records.
-  for (const Hub& hub : {Hub{.link_rate = tuning::kUsualPicture}, Hub{.disk_rate = written}}) {
+  constexpr double kPhoto = 3e6;
+  const double written = kPhoto + tuning::kJournalBytesPerImageFile + tuning::kRecordBytesPerJob;
+  for (const Hub& hub : {Hub{.link_rate = kPhoto}, Hub{.disk_rate = written}}) {
     auto devices = with_speeds({5, 5, 5, 5});
-    for (Device& device : devices) device.hub = hub;
+    for (Device& device : devices) {
+      device.hub = hub;
+      device.picture_bytes = kPhoto;
+    }
     EXPECT_NEAR(planned(graph, devices, Objective::throughput).interval_s, 1, 1e-6);
   }
   auto devices = with_speeds({1, 1, 1, 1});

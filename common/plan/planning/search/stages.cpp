@@ -74,8 +74,8 @@ partition::Plan best_for_throughput(const Order& order, std::vector<partition::P
   }
   const double least_s = std::ranges::min(forecasts, {}, &StreamForecast::interval_s).interval_s;
   const auto chosen = std::ranges::min_element(forecasts, {}, [&](const StreamForecast& one) {
-    return std::tuple(one.interval_s > least_s * tuning::kWorthFewerWrites, one.written_bytes,
-                      one.interval_s);
+    return std::tuple(one.interval_s > least_s * tuning::kWorthSmallerCheckpoints,
+                      one.checkpoint_bytes, one.interval_s);
   });
   return std::move(plans[static_cast<std::size_t>(chosen - forecasts.begin())]);
 }
