@@ -90,7 +90,7 @@ if [[ $extent == --all ]]; then
   long_test "The cost of the event history" tests/failover/events_test.py
   long_test "The gateway with real clients" tests/gateway/clients.sh
   long_test "Real inference servers" tests/gateway/accelerators.sh
-  long_test "The export of DETR" tests/docs/export.sh
+  long_test "The export of DETR, and trained models from Hugging Face" tests/docs/export.sh
   long_test "Home Assistant and ntfy" tests/gateway/home_assistant.sh
   long_test "This machine's Debian package" tests/package/run.sh
   long_test "deploy/cluster.sh on four machines" tests/cluster/run.sh

@@ -18,6 +18,7 @@ export interface Finding {
   label?: string;
   id: number;
   score?: number;
+  probability?: number;  // A class has this if its score is a logit.
   area?: number;  // A semantic segment has this instead of a score.
   box?: [number, number, number, number];
   keypoints?: [number, number, number?][];

@@ -22,8 +22,11 @@ export const time = (at: Date) => at.toLocaleTimeString('en-GB');  // 20:11:11
 
 export const nameOf = ({label, id, track, track_label}: Finding) => `${track_label || label || `class ${id}`}${track === undefined ? '' : ` #${track}`}`;
 
+// A model that an earlier release has deployed may give only a logit, which is no percentage.
+const share = (value: number) => value >= 0 && value <= 1 ? `${Math.round(value * 100)} %` : value.toFixed(2);
+
 export const finding = (found: Finding) =>
-  found.track === undefined ? `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %` : nameOf(found);
+  found.track === undefined ? `${nameOf(found)} ${share(found.probability ?? found.score ?? found.area ?? 0)}` : nameOf(found);
 
 export const dateAndTime = (at: Date) => `${at.toLocaleDateString('en-GB', {day: 'numeric', month: 'short'})} ${time(at)}`;
 

@@ -278,7 +278,8 @@
   var list = (words) => words.length < 2 ? words.join() : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
   var time = (at) => at.toLocaleTimeString("en-GB");
   var nameOf = ({ label, id, track, track_label }) => `${track_label || label || `class ${id}`}${track === void 0 ? "" : ` #${track}`}`;
-  var finding = (found) => found.track === void 0 ? `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %` : nameOf(found);
+  var share = (value) => value >= 0 && value <= 1 ? `${Math.round(value * 100)} %` : value.toFixed(2);
+  var finding = (found) => found.track === void 0 ? `${nameOf(found)} ${share(found.probability ?? found.score ?? found.area ?? 0)}` : nameOf(found);
   var dateAndTime = (at) => `${at.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} ${time(at)}`;
   var moment = (unixMs) => (new Date(unixMs).toDateString() === (/* @__PURE__ */ new Date()).toDateString() ? time : dateAndTime)(new Date(unixMs));
   var directionName = (camera, line = "", direction = "") => camera?.directions?.[line]?.split(",")[direction === "left" || direction === "up" ? 0 : 1] ?? direction;
@@ -2031,7 +2032,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     if (!box || !picture) return {};
     const [x1, y1, x22, y22] = box;
     const zoom = Math.max(1, Math.min(2.5, 0.6 * picture.width / (x22 - x1), 0.6 * picture.height / (y22 - y1)));
-    const shift = (centre, share) => `${100 * Math.max((1 - zoom) / 2, Math.min((zoom - 1) / 2, zoom * Math.min(1, share) * (0.5 - centre)))}%`;
+    const shift = (centre, share2) => `${100 * Math.max((1 - zoom) / 2, Math.min((zoom - 1) / 2, zoom * Math.min(1, share2) * (0.5 - centre)))}%`;
     const ratio = picture.width / picture.height / (16 / 9);
     return { "--zoom": zoom, "--shift": `${shift((x1 + x22) / 2 / picture.width, ratio)} ${shift((y1 + y22) / 2 / picture.height, 1 / ratio)}` };
   }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Exports DETR with the commands of docs/models.md, and runs it on a photo. It downloads several GB.
+# Exports DETR with the commands of docs/own-model.md, and runs it on a photo. It then compares the trained models that hyps
+# builds itself with their libraries. It downloads several GB.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 photo=${HYPS_ASSETS:-}/photos/darknet_dog.jpg
@@ -10,5 +11,6 @@ fi
 mkdir -p "$root/build/export"
 cd "$root/build/export"
 rm -rf detr
-bash -ec "$(grep '^    .*exporter' "$root/docs/models.md")"
-"${HYPS_BIN:-$root/build/release/bin}/hyps" run detr/model.onnx --input 1x3x480x864 --input "$photo" | grep -w dog
+bash -ec "$(grep '^    .*exporter' "$root/docs/own-model.md")"
+"${HYPS_BIN:-$root/build/release/bin}/hyps" run detr --input 1x3x480x864 --input "$photo" | grep -w dog
+XDG_CACHE_HOME=$PWD/cache exporter/bin/python -B "$root/tests/pretrained/trained.py" .

@@ -1,4 +1,7 @@
 // fuzz_seeds FOLDER: writes what each fuzz target begins with into FOLDER/<target>.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <cstdio>
 #include <filesystem>
 
@@ -101,6 +104,39 @@ void add_archives(Corpus corpus) {
         npz::Arrays{{"size", size}, {"a/b", size}, {"c", size}}}) {
     corpus.add(npz::to_npz(arrays).value());
   }
+}
+
+// A DINOv2 with one layer, whose tokens have two channels.
+void add_pretrained(Corpus corpus) {
+  std::string header = "{";
+  std::int64_t end = 0;
+  const auto add = [&](const std::string& name, const cnn::Shape& shape) {
+    const std::int64_t begin = std::exchange(end, end + 4 * cnn::element_count(shape));
+    header += fmt::format(R"("{}":{{"dtype":"F32","shape":[{}],"data_offsets":[{},{}]}},)", name,
+                          fmt::join(shape, ","), begin, end);
+  };
+  const auto add_layer = [&](const std::string& name, const cnn::Shape& shape) {
+    add(name + ".weight", shape);
+    add(name + ".bias", {2});
+  };
+  add("embeddings.cls_token", {1, 1, 2});
+  add("embeddings.position_embeddings", {1, 2, 2});
+  add_layer("embeddings.patch_embeddings.projection", {2, 3, 1, 1});
+  const std::string at = "encoder.layer.0.";
+  for (const char* name :
+       {"attention.attention.query", "attention.attention.key", "attention.attention.value",
+        "attention.output.dense", "mlp.fc1", "mlp.fc2"})
+    add_layer(at + name, {2, 2});
+  for (const std::string& name : {at + "norm1", at + "norm2", std::string("layernorm")})
+    add_layer(name, {2});
+  for (const char* name : {"layer_scale1.lambda1", "layer_scale2.lambda1"}) add(at + name, {2});
+  header.back() = '}';
+  std::string seed = R"({"architectures":["Dinov2Model"],"model_type":"dinov2","hidden_size":2,)"
+                     R"("patch_size":1,"num_hidden_layers":1,"num_attention_heads":1})";
+  seed += '\0';
+  for (unsigned shift = 0; shift < 64; shift += 8)
+    seed += static_cast<char>(header.size() >> shift);
+  corpus.add(seed + header + std::string(static_cast<std::size_t>(end), '\0'));
 }
 
 void add_inputs(Corpus corpus) {
@@ -216,6 +252,7 @@ void write_all(const fs::path& root) {
   add_preprocessing({root, "preprocess"});
   add_detectors({root, "detector"});
   add_archives({root, "npz"});
+  add_pretrained({root, "pretrained"});
   add_forms({root, "form"});
   add_tensor_requests({root, "kserve"});
   add_actions({root, "action"});

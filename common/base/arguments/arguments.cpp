@@ -110,10 +110,11 @@ Option Option::between(double low, double high) const {
 Option Option::one_of(const std::vector<std::string>& words) const {
   return Option(option_->check(CLI::IsMember(words)));
 }
-Option Option::existing_path() const {
+Option Option::existing_path(const std::string& exempt_prefix) const {
   return check(
-      [](const std::string& path) -> std::string {
+      [exempt_prefix](const std::string& path) -> std::string {
         std::error_code ignored;
+        if (!exempt_prefix.empty() && path.starts_with(exempt_prefix)) return "";
         if (std::filesystem::exists(path, ignored)) return "";
         throw CLI::FileError("there is no file '" + path + "'");
       },

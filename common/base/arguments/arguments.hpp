@@ -33,7 +33,7 @@ class Option {
   Option between(std::size_t low, std::size_t high) const;
   Option between(double low, double high) const;
   Option one_of(const std::vector<std::string>& words) const;
-  Option existing_path() const;
+  Option existing_path(const std::string& exempt_prefix = {}) const;
   // `problem` returns what is wrong with a value, "" if nothing is; `kind` names such values.
   Option check(std::function<std::string(const std::string&)> problem,
                const std::string& kind = "") const;

@@ -97,6 +97,18 @@ bool near_text(const json& a, const json& b) {
   return std::abs(a["score"].get<double>() - b["score"].get<double>()) <= 0.01;
 }
 
+bool has_probabilities(const json& answer) {
+  const auto top = answer.find("top");
+  return top != answer.end() && top->is_array() && !top->empty() &&
+         top->front().contains("probability");
+}
+
+void erase_probabilities(json& answer) {
+  for (json& entry : answer["top"]) {
+    if (entry.is_object()) entry.erase("probability");
+  }
+}
+
 json digests(const json& outputs) {
   json list = json::array();
   for (const json& output : outputs) {
@@ -121,9 +133,12 @@ Likeness likeness(const Blob& made, const Blob& known) {
 }
 
 Likeness likeness_of_answers(const Blob& made, const Blob& known) {
-  const json a = parse_json_or_discard(made.text());
-  const json b = parse_json_or_discard(known.text());
+  json a = parse_json_or_discard(made.text());
+  json b = parse_json_or_discard(known.text());
   if (!a.is_object() || !b.is_object()) return made == known ? Likeness::same : Likeness::beyond;
+  // Workers and managers before 0.7.0 give no probabilities.
+  if (has_probabilities(a) != has_probabilities(b))
+    erase_probabilities(has_probabilities(a) ? a : b);
   if (a == b) return Likeness::same;
   const json made_outputs = a.value("outputs", json());
   const json known_outputs = b.value("outputs", json());

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "common/base/file.hpp"
+#include "common/model/onnx/foreign_formats.hpp"
 #include "common/model/onnx/inline_weights.hpp"
 #include "common/model/onnx/names.hpp"
 #include "common/model/onnx/parsed_size.hpp"
@@ -18,6 +19,7 @@ Error unsupported(std::string message) { return {ErrorKind::unsupported, std::mo
 
 Result<::onnx::ModelProto> parse(const Blob& bytes) {
   if (bytes.empty()) return invalid("the file is empty");
+  HYPS_CHECK(refuse_foreign_format(bytes.text()));
   if (bytes.size() > std::numeric_limits<int>::max()) {
     return unsupported("the file has 2 GB or more; save it with its weights as external data");
   }

@@ -36,6 +36,13 @@ Builder::Builder(std::string name, std::uint64_t seed, std::int64_t side, std::i
   graph_.inputs = {{"input", cnn::DType::f32, {1, 3, rows > 0 ? rows : side, side}}};
 }
 
+Builder::Builder(std::string name, cnn::Value input, TrainedWeights& trained)
+    : random_(0), trained_(&trained) {
+  graph_.name = std::move(name);
+  graph_.opset = 17;  // It is the first with LayerNormalization.
+  graph_.inputs = {std::move(input)};
+}
+
 Map Builder::conv(const std::string& name, const Map& x, const Conv& spec, Gain gain) {
   const std::int64_t depth = x.channels / spec.groups;
   const std::int64_t fan_in = depth * spec.kernel * spec.kernel;
@@ -49,6 +56,7 @@ Map Builder::conv(const std::string& name, const Map& x, const Conv& spec, Gain 
                      {"strides", Integers(2, spec.stride)},
                      {"pads", Integers(4, spec.pad)},
                      {"group", spec.groups}};
+  if (spec.dilation > 1) conv.attributes["dilations"] = Integers(2, spec.dilation);
   return node(std::move(conv), spec.channels);
 }
 
@@ -81,10 +89,14 @@ Map Builder::conv_transpose(const std::string& name, const Map& x, const Conv& s
 Map Builder::batch_norm(const std::string& name, const Map& x, float epsilon) {
   const cnn::Shape shape{x.channels};
   cnn::Node norm{"BatchNormalization", name, {x.name}, {}, {{"epsilon", epsilon}}};
-  norm.inputs.push_back(weight(name + ".scale", shape, 0.8F, 1.2F));
-  norm.inputs.push_back(weight(name + ".shift", shape, -0.1F, 0.1F));
-  norm.inputs.push_back(weight(name + ".mean", shape, -0.1F, 0.1F));
-  norm.inputs.push_back(weight(name + ".variance", shape, 0.8F, 1.2F));
+  const auto part = [&](const char* seeded, const char* trained, float low, float high) {
+    norm.inputs.push_back(
+        weight(name + (trained_ == nullptr ? seeded : trained), shape, low, high));
+  };
+  part(".scale", ".weight", 0.8F, 1.2F);
+  part(".shift", ".bias", -0.1F, 0.1F);
+  part(".mean", ".running_mean", -0.1F, 0.1F);
+  part(".variance", ".running_var", 0.8F, 1.2F);
   return node(std::move(norm), x.channels);
 }
 
@@ -240,6 +252,28 @@ Result<cnn::Graph> Builder::finish(const Map& output) {
   return std::move(graph_);
 }
 
+Result<cnn::Graph> Builder::finish_folded(const std::vector<Map>& outputs) {
+  for (const Map& output : outputs) graph_.outputs.push_back({output.name, cnn::DType::f32, {}});
+  HYPS_CHECK(cnn::fold_constants(graph_));
+  HYPS_CHECK(cnn::infer_shapes(graph_));
+  return std::move(graph_);
+}
+
+Map Builder::apply(const char* op, const std::string& name, const std::vector<Map>& inputs,
+                   std::map<std::string, cnn::Attribute> attributes) {
+  cnn::Node applied{op, name, {}, {}, std::move(attributes)};
+  for (const Map& input : inputs) applied.inputs.push_back(input.name);
+  return node(std::move(applied), inputs.front().channels);
+}
+
+Map Builder::parameter(const std::string& name, const cnn::Shape& shape) {
+  return {weight(name, shape, -0.1F, 0.1F), shape.back()};
+}
+
+Map Builder::tensor(const std::string& name, cnn::Tensor values) {
+  return {name, graph_.weights.emplace(name, std::move(values)).first->second.shape.back()};
+}
+
 Map Builder::node(cnn::Node node, std::int64_t channels) {
   Map output{node.name, channels};
   node.outputs = {node.name};
@@ -248,6 +282,10 @@ Map Builder::node(cnn::Node node, std::int64_t channels) {
 }
 
 std::string Builder::weight(const std::string& name, cnn::Shape shape, float low, float high) {
+  if (trained_ != nullptr) {
+    graph_.weights.emplace(name, trained_->get(name, shape));
+    return name;
+  }
   const auto count = static_cast<std::size_t>(cnn::element_count(shape));
   std::vector<float> values = uniform(count, (low + high) / 2, (high - low) / 2, random_.next());
   graph_.weights.emplace(name, cnn::Tensor::floats(std::move(shape), std::move(values)));

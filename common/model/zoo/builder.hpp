@@ -26,6 +26,7 @@ struct Conv {
   std::int64_t pad = 0;
   std::int64_t groups = 1;
   bool bias = true;
+  std::int64_t dilation = 1;
 };
 
 // Of a filter that is longer in one direction: 1x7, 7x1. Padded to keep the size.
@@ -53,12 +54,25 @@ struct Recurrent {
 // Whether a ReLU follows, which halves the variance the weights then make up for.
 enum class Gain { relu, linear };
 
+// Weights by their names in PyTorch. Both functions throw if there is none of this shape.
+class TrainedWeights {
+ public:
+  virtual ~TrainedWeights() = default;
+  virtual cnn::Tensor get(const std::string& name, const cnn::Shape& shape) = 0;
+  // The stored matrix has these rows and columns.
+  virtual cnn::Tensor get_transposed(const std::string& name, std::int64_t rows,
+                                     std::int64_t columns) = 0;
+};
+
 class Builder {
  public:
   // With the input "input", [1,3,rows,side]. It is square by default.
   Builder(std::string name, std::uint64_t seed, std::int64_t side, std::int64_t rows = 0);
 
-  [[nodiscard]] Map input() const { return {"input", 3}; }
+  // The layers take their weights from `trained`, which must outlive the builder.
+  Builder(std::string name, cnn::Value input, TrainedWeights& trained);
+
+  [[nodiscard]] Map input() const { return {graph_.inputs[0].name, graph_.inputs[0].shape[1]}; }
   Map conv(const std::string& name, const Map& x, const Conv& spec, Gain gain = Gain::relu);
   Map conv(const std::string& name, const Map& x, const Oblong& spec);  // without a bias
   Map conv_transpose(const std::string& name, const Map& x, const Conv& spec);
@@ -94,7 +108,27 @@ class Builder {
   Map softmax(const std::string& name, const Map& x);  // over the channels
   Map arg_max(const std::string& name, const Map& x);  // likewise; gives integers
 
+  // Any operator. Its result has the channels of its first input.
+  Map apply(const char* op, const std::string& name, const std::vector<Map>& inputs,
+            std::map<std::string, cnn::Attribute> attributes = {});
+  // A weight, and a given constant. Their last axis counts as the channels.
+  Map parameter(const std::string& name, const cnn::Shape& shape);
+  Map tensor(const std::string& name, cnn::Tensor values);
+
+  // These layers are for tokens, [1,N,C]. The first makes them from a map.
+  Map tokens(const std::string& name, const Map& x);
+  Map linear(const std::string& name, const Map& x, std::int64_t neurons, bool has_bias = true);
+  Map layer_norm(const std::string& name, const Map& x, float epsilon);
+  Map scale(const std::string& name, const Map& x, float factor);
+  Map gelu(const std::string& name, const Map& x);
+  Map attention(const std::string& name, const Map& queries, const Map& keys, const Map& values,
+                std::int64_t heads);
+  Map slice(const std::string& name, const Map& x, std::int64_t axis, std::int64_t begin,
+            std::int64_t end);
+
   Result<cnn::Graph> finish(const Map& output);
+  // It also computes whatever depends only on weights.
+  Result<cnn::Graph> finish_folded(const std::vector<Map>& outputs);
 
  private:
   Map node(cnn::Node node, std::int64_t channels);
@@ -106,6 +140,7 @@ class Builder {
 
   cnn::Graph graph_;
   Random random_;  // seeds the generator of each tensor
+  TrainedWeights* trained_ = nullptr;
 };
 
 }  // namespace hyps::zoo

@@ -95,6 +95,8 @@ Result<answer::Reader> read_reader(const std::filesystem::path& dir,
   reader.detector = std::move(said.detector);
   reader.task = said.task;
   reader.pooling = said.pooling;
+  HYPS_TRY(const std::string function, read_text(dir / "probability.txt"));
+  reader.probability = answer::probability_named(function).value_or(answer::Probability::none);
   return reader;
 }
 

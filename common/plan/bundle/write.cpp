@@ -19,7 +19,7 @@ Result<answer::Reader> reader_of(const cnn::Graph& graph, const Extras& extras) 
   auto said = answer::parse_detector(extras.preprocess, graph.outputs);
   if (!said) return said.error().about("preprocess.yaml");
   answer::Reader reader{answer::parse_labels(extras.labels), std::move(said->detector), said->task,
-                        said->pooling};
+                        said->pooling, said->probability.value_or(answer::Probability::none)};
   if (reader.detector || reader.task) HYPS_CHECK(answer::check(reader, graph.outputs));
   return reader;
 }
@@ -29,7 +29,8 @@ Status write_report(const cnn::Graph& graph, const Extras& extras,
   HYPS_TRY(const answer::Reader reader, reader_of(graph, extras));
   // `hyps partition` may write into the folder of an earlier model.
   std::error_code absent;
-  for (const char* name : {"reader.yaml", "task.yaml", "detector.yaml", "labels.txt"}) {
+  for (const char* name :
+       {"reader.yaml", "task.yaml", "detector.yaml", "labels.txt", "probability.txt"}) {
     std::filesystem::remove(dir / name, absent);
   }
   // Earlier workers ignore unknown keys in detector.yaml, but refuse an unknown layout.
@@ -42,6 +43,8 @@ Status write_report(const cnn::Graph& graph, const Extras& extras,
   } else if (reader.detector) {
     HYPS_CHECK(write_file(dir / "detector.yaml", answer::to_yaml(*reader.detector)));
   }
+  if (reader.probability != answer::Probability::none)
+    HYPS_CHECK(write_file(dir / "probability.txt", answer::to_string(reader.probability)));
   // The hub stores no empty files.
   return extras.labels.empty() ? Status() : write_file(dir / "labels.txt", extras.labels);
 }

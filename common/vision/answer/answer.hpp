@@ -18,6 +18,7 @@ struct Reader {
   std::optional<Detector> detector;
   std::optional<Task> task = {};  // Only without a detector. If unset, the output's shape decides.
   Pooling pooling = Pooling::usual;
+  Probability probability = Probability::none;
 };
 
 Task task_of(const Reader& reader, const std::vector<cnn::Value>& outputs);
@@ -33,8 +34,8 @@ Status check(const Reader& reader, const std::vector<cnn::Value>& outputs);
 
 inline constexpr std::int64_t kMaxValuesTold = 4096;  // elements of all outputs together
 
-// Numbers print with enough digits to give the same float back. Softmax is not applied: what the
-// model says is told, and only the rows that it found. Errors: invalid, of detect(). REQUIRES: as
+// Numbers print with enough digits to give the same float back. A score is what the
+// model says, and only the rows that it found are told. Errors: invalid, of detect(). REQUIRES: as
 // many tensors as outputs.
 Result<ImageResult> postprocess(const std::vector<cnn::Value>& outputs,
                                 const std::vector<cnn::Tensor>& tensors, const Reader& reader,

@@ -78,6 +78,7 @@ struct Said {
   bool names_family = false;
   std::optional<Task> task = {};  // Only for a model without a detector.
   Pooling pooling = Pooling::usual;
+  std::optional<Probability> probability = {};
 };
 // What the model file implies. The YAML's keys override it.
 struct Implied {

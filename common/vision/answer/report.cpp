@@ -16,6 +16,7 @@
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/answer/masks.hpp"
 #include "common/vision/answer/not_finite.hpp"
+#include "common/vision/answer/portable_math.hpp"
 #include "common/vision/types/codec.hpp"
 
 namespace hyps::answer {
@@ -108,6 +109,24 @@ double rounded(double value, double steps) { return std::round(value * steps) / 
 
 constexpr double kPerScore = 10000;
 constexpr double kPerComponent = 1000000;  // An embedding is rounded to six decimals.
+
+// REQUIRES: the first of the classes has the largest of the logits.
+void add_probabilities(Probability function, std::span<const float> logits,
+                       std::vector<Detection>& classes) {
+  if (function == Probability::none || classes.empty()) return;
+  const auto logit = [&](const Detection& one) -> double {
+    return logits[static_cast<std::size_t>(one.id)];
+  };
+  const double largest = logit(classes.front());
+  double sum = 0;
+  for (const float one : logits) sum += std::isfinite(one) ? portable::exp(one - largest) : 0;
+  for (Detection& one : classes) {
+    one.probability =
+        rounded(function == Probability::softmax ? portable::exp(logit(one) - largest) / sum
+                                                 : 1 / (1 + portable::exp(-logit(one))),
+                kPerScore);
+  }
+}
 
 void round_values(ImageResult& result) {
   transform(result, {1, 1}, {});
@@ -217,6 +236,7 @@ Result<ImageResult> postprocess(const std::vector<cnn::Value>& declared,
       if (!std::isfinite(score)) return not_finite("the scores of the classes are");
       result.detections.push_back({static_cast<int>(id), json_number(score)});
     }
+    add_probabilities(reader.probability, tensors[0].f32(), result.detections);
   }
   for (Detection& found : result.detections) {
     const auto id = static_cast<std::size_t>(found.id);

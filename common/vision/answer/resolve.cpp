@@ -12,6 +12,7 @@
 #include "common/vision/answer/layout_keys.hpp"
 #include "common/vision/answer/masks.hpp"
 #include "common/vision/answer/stated_keys.hpp"
+#include "common/vision/image/yaml.hpp"
 
 namespace hyps::answer {
 namespace {
@@ -52,6 +53,25 @@ bool ends_in_sigmoid(const cnn::Graph& graph, bool joins_levels = false) {
     if (node->outputs[0] != value) continue;
     if (!kKeepValues.contains(node->op) && !(joins_levels && node->op == "Concat"))
       return node->op == "Sigmoid";
+    value = node->inputs[0];
+  }
+  return false;
+}
+
+// Whether the only output comes from a layer that does not confine its values to a range.
+bool ends_in_logits(const cnn::Graph& graph) {
+  static const std::set<std::string> kKeepValues{"Identity", "Reshape",   "Flatten",
+                                                 "Squeeze",  "Unsqueeze", "Transpose"};
+  static const std::set<std::string> kLinear{
+      "Gemm", "MatMul", "Int8MatMul", "Conv", "Add", "BatchNormalization", "LogSoftmax"};
+  static const std::set<std::string> kMeans{"GlobalAveragePool", "AveragePool", "ReduceMean"};
+  std::string value = graph.outputs[0].name;
+  bool is_pooled = false;  // SqueezeNet's logits are the means of rectified maps.
+  for (auto node = graph.nodes.rbegin(); node != graph.nodes.rend(); ++node) {
+    if (node->outputs[0] != value) continue;
+    is_pooled = is_pooled || kMeans.contains(node->op);
+    if (!kKeepValues.contains(node->op) && !kMeans.contains(node->op))
+      return kLinear.contains(node->op) || (is_pooled && node->op == "Relu");
     value = node->inputs[0];
   }
   return false;
@@ -184,7 +204,10 @@ std::vector<std::string> guessed_keys(const cnn::Graph& graph, const Metadata& m
     if (graph.inputs[0].type == cnn::DType::f32)
       keys.insert(keys.end(), {"scale", "mean", "deviation"});
   }
-  std::erase_if(keys, [&](const std::string& key) { return stated.names.contains(key); });
+  std::erase_if(keys, [&](const std::string& key) {
+    return stated.names.contains(key) ||
+           (stated.names.contains("keras") && std::ranges::count(image::kKerasKeys, key) > 0);
+  });
   return keys;
 }
 
@@ -313,6 +336,11 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
     if (!fits) chosen = Task::tensors;
     // Older releases refuse the key `task`, so it is set only where it makes a difference.
     if (chosen != task_of({}, graph.outputs)) out.reader.task = chosen;
+    if (chosen == Task::classify) {
+      const bool has_logits = graph.outputs[0].shape[1] > 1 && ends_in_logits(graph);
+      out.reader.probability =
+          said.probability.value_or(has_logits ? Probability::softmax : Probability::none);
+    }
     const bool is_unknown = chosen == Task::tensors && out.inferred && takes_an_image(graph);
     if (is_unknown && gives_a_map(graph)) {
       out.warnings.emplace_back(
@@ -329,6 +357,9 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
           "embed' if it is, and otherwise 'task: classify'");
     }
   }
+  if (said.probability.value_or(Probability::none) != out.reader.probability &&
+      keys.names.contains("probability"))
+    return invalid("the key probability needs a classifier");
   choose_defaults(graph, metadata, out);
   out.guessed = guessed_keys(graph, metadata, out, keys);
   return out;

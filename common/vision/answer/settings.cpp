@@ -23,6 +23,13 @@ constexpr const char* kNone = "none";
 constexpr const char* kValidates = "# hyps: validate outputs\n";
 constexpr const char* kValidatesFully = "# hyps: validate layout\n";
 
+// This is a comment for the same reason.
+std::string comment_for(Probability function) {
+  return function == Probability::none
+             ? ""
+             : fmt::format("# hyps: probability by {}\n", to_string(function));
+}
+
 // A share: more than nothing, at most all.
 Status read_share(const std::string& key, const YAML::Node& node, float& share) {
   if (!node.IsDefined()) return {};
@@ -118,7 +125,9 @@ Status read_family(const YAML::Node& node, const std::vector<cnn::Value>& output
 
 Status check_no_detector_keys(const YAML::Node& root) {
   for (const std::string key : image::kAnswerKeys) {
-    if (key == "task" || key == "input" || key == "windows" || key == "pooling") continue;
+    if (key == "task" || key == "input" || key == "windows" || key == "pooling" ||
+        key == "probability")
+      continue;
     if (const auto node = root[key]; node.IsDefined()) {
       return invalid(
           fmt::format("preprocess line {}: {} needs the key detector", node.Mark().line + 1, key));
@@ -136,6 +145,11 @@ Result<Said> read(const YAML::Node& root, const std::vector<cnn::Value>& outputs
     if (stated != Task::embed) return invalid("the key pooling needs 'task: embed'");
     HYPS_TRY(const auto word, choice("pooling", node, {"class", "mean"}));
     said.pooling = word == "mean" ? Pooling::mean : Pooling::first;
+  }
+  if (const auto node = root["probability"]; node.IsDefined()) {
+    HYPS_TRY(const auto word,
+             choice("probability", node, {kProbabilityNames.begin(), kProbabilityNames.end()}));
+    said.probability = probability_named(word);
   }
   if (!said.detector) {
     if (!said.none) HYPS_CHECK(check_no_detector_keys(root));
@@ -161,6 +175,10 @@ Result<Said> parse_detector(const std::string& yaml, const std::vector<cnn::Valu
                             const Implied& implied) {
   auto said =
       image::parse_yaml(yaml, [&](const YAML::Node& root) { return read(root, outputs, implied); });
+  for (const Probability function : {Probability::softmax, Probability::sigmoid}) {
+    if (said && !said->probability && yaml.find(comment_for(function)) != std::string::npos)
+      said->probability = function;
+  }
   // The manager may append further keys.
   if (said && said->detector) {
     said->detector->validates = yaml.find(kValidates) != std::string::npos;
@@ -211,7 +229,8 @@ std::string to_yaml(const Reader& reader) {
   if (reader.pooling != Pooling::usual)
     return fmt::format("task: embed\npooling: {}\n",
                        reader.pooling == Pooling::mean ? "mean" : "class");
-  return reader.task ? fmt::format("task: {}\n", to_string(*reader.task)) : "";
+  return (reader.task ? fmt::format("task: {}\n", to_string(*reader.task)) : "") +
+         comment_for(reader.probability);
 }
 
 std::string to_yaml(const Detector& detector) {

@@ -28,6 +28,22 @@ inline bool has_boxes(Task task) { return task >= Task::detect; }
 // and otherwise takes the first token.
 enum class Pooling { usual, first, mean };
 
+// What turns a classifier's scores into probabilities.
+enum class Probability { none, softmax, sigmoid };
+
+inline constexpr std::array kProbabilityNames{"none", "softmax", "sigmoid"};
+
+inline const char* to_string(Probability function) {
+  return kProbabilityNames.at(static_cast<std::size_t>(function));
+}
+
+inline std::optional<Probability> probability_named(std::string_view name) {
+  for (std::size_t i = 0; i < kProbabilityNames.size(); ++i) {
+    if (name == kProbabilityNames.at(i)) return static_cast<Probability>(i);
+  }
+  return std::nullopt;
+}
+
 struct KeypointShape {
   int count = 0;
   int values = 0;  // x and y, then optionally a confidence.

@@ -84,6 +84,22 @@ Status read_rounding(const std::string& key, const YAML::Node& node, Preprocess&
   return {};
 }
 
+// These are the modes of Keras's preprocess_input. Its load_img stretches an image to the input.
+Status read_keras(const YAML::Node& node, Preprocess& out) {
+  HYPS_TRY(const std::string mode, choice("keras", node, {"caffe", "tf", "torch"}));
+  const Preprocess torch;
+  out.resize = Preprocess::Resize::stretch;
+  out.size = 0;
+  out.gray = false;
+  out.bgr = mode == "caffe";
+  out.scale = mode == "torch" ? torch.scale : 1;
+  out.mean = mode == "torch" ? torch.mean
+             : mode == "tf"  ? std::vector{127.5F}
+                             : std::vector{103.939F, 116.779F, 123.68F};
+  out.deviation = mode == "torch" ? torch.deviation : std::vector{mode == "tf" ? 127.5F : 1.0F};
+  return {};
+}
+
 // The key takes one of `words`, and `on` is the one that sets the flag.
 auto flag_reader(bool Preprocess::*flag, const std::vector<std::string>& words, const char* on) {
   return [=](const std::string& key, const YAML::Node& node, Preprocess& out) -> Status {
@@ -100,6 +116,8 @@ struct Key {
 
 Status read_entry(const YAML::Node& name, const YAML::Node& value, Preprocess& out) {
   static const Key keys[] = {
+      {"keras",
+       [](auto&&...) { return Status(); }},  // It is read before the keys that override it.
       {"resize", read_resize},
       {"size", read_size},
       {"center_crop", flag_reader(&Preprocess::center_crop, {"true", "false"}, "true")},
@@ -137,6 +155,9 @@ void take_usual_means(Preprocess& settings) {
 Result<Preprocess> read_all(const YAML::Node& root, const Preprocess& usual) {
   Preprocess out = usual;
   if (root.IsNull()) return out;
+  if (const YAML::Node keras = root["keras"]; keras.IsDefined()) {
+    HYPS_CHECK(read_keras(keras, out));
+  }
   if (const YAML::Node channels = root["channels"]; channels.IsDefined()) {
     HYPS_CHECK(read_channels("channels", channels, out));
     if (out.gray != usual.gray) take_usual_means(out);

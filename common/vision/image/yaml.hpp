@@ -41,7 +41,10 @@ inline constexpr std::array kAnswerKeys{"windows",
                                         "strides",
                                         "priors",
                                         "per_cell",
-                                        "pooling"};
+                                        "pooling",
+                                        "probability"};
+// The key `keras` sets these.
+inline constexpr std::array kKerasKeys{"resize", "size", "channels", "scale", "mean", "deviation"};
 
 Error wrong(const std::string& key, const YAML::Node& value, const std::string& expected);
 

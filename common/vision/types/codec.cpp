@@ -44,6 +44,7 @@ void describe(auto& io, Detection& found) {
   if (io.kind == Kind::classes) io("id", found.id)("label", found.label);
   if (io.kind != Kind::classes) io("label", found.label)("id", found.id);
   io(io.kind == Kind::segments ? "area" : "score", found.score);
+  if (io.kind == Kind::classes) io("probability", found.probability);
   if (io.kind == Kind::boxes) io.require({"box"})("box", found.box);
   io("keypoints", found.keypoints, !found.keypoints.empty())("mask", found.mask);
   if (io.has("centre", found.oriented.has_value())) {

@@ -106,6 +106,7 @@ struct Detection {
   std::optional<Mask> mask = {};
   std::optional<OrientedBox> oriented = {};
   SecondResults then = {};
+  std::optional<double> probability = {};  // Of a class whose score is a logit.
 
   // A camera adds these.
   TrackId track = 0;

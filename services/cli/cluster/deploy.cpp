@@ -298,6 +298,9 @@ Result<Prepared> prepare(const Cli& cli, const DeployOptions& given, const Scrat
   if (has_regions) HYPS_CHECK(peers.check_regions());
   // An earlier manager would decode in full, and the known outputs would then accuse its workers.
   if (!options.known.empty()) model.preprocess.scales_jpeg = false;
+  // An earlier hub would accuse the workers whose results differ from the known ones in this.
+  if (!options.known.empty() && !peers.hub.can(protocol::capability::kQuorums))
+    model.reader.probability = answer::Probability::none;
   // Workers of earlier releases never get regions, so they limit nothing.
   if (!has_regions) HYPS_CHECK(peers.limit(model));
   if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
@@ -353,6 +356,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
   warn_of_missing_labels(model);
+  fmt::print(stderr, "{}", replacement_notice(*client, name, given));
   if (precision == "fp16" && !options.no_test) HYPS_CHECK(compare_fp16_on_cluster(*client, model));
   std::vector<std::string> second_models;
   for (const regions::Crops& crops : bundle::crops_of(options.pipeline)) {

@@ -1,6 +1,7 @@
 #include "services/cli/cluster/deployed.hpp"
 
 #include "common/base/file.hpp"
+#include "common/base/printable.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
 
@@ -157,6 +158,19 @@ Result<std::map<std::string, Deployed>> deployed_models(Client& client, const Re
     deployed[model.name] = deployed_as(model, record == records.texts.end() ? "" : record->second);
   }
   return deployed;
+}
+
+std::string replacement_notice(Client& client, const std::string& name,
+                               const DeployOptions& options) {
+  const auto records = fetch_records(client);
+  if (!records || !records->texts.contains(kDeploymentRecords + name)) return {};
+  auto record = reply::read<DeploymentRecord>(
+      parse_json_or_discard(records->texts.at(kDeploymentRecords + name)));
+  if (!record || record->settings["file"].empty()) return {};
+  const std::string& before = record->settings["file"].front();
+  if (Texts{before} == given_settings(options)["file"]) return {};
+  return "this replaces the model " + name + ", which came from " + printable(before) +
+         "; to keep both, give one of them another --name\n";
 }
 
 void remember_deployment(Client& client, const std::string& name, const DeployOptions& options,

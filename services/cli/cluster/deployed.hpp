@@ -21,6 +21,10 @@ Result<std::map<std::string, Deployed>> deployed_models(Client& client, const Re
 // The settings that differ from their defaults, with absolute paths.
 SettingTexts given_settings(const DeployOptions& options);
 
+// A line to print if the deployment replaces a model that came from another file, or else "".
+std::string replacement_notice(Client& client, const std::string& name,
+                               const DeployOptions& options);
+
 // Call these once the hub has stored or removed the model. A failure only makes an export less
 // exact.
 void remember_deployment(Client& client, const std::string& name, const DeployOptions& options,

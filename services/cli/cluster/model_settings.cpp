@@ -84,7 +84,8 @@ SettingTable settings_of(CutOptions& cut) {
 }
 
 std::vector<std::pair<std::string, SettingTable>> sections_of(DeployOptions& options) {
-  Setting file("file", &options.files.model, "MODEL.onnx, or a name from `hyps models`", kPath);
+  Setting file("file", &options.files.model, "MODEL.onnx, a folder with a model, "
+               "hf:OWNER/NAME[@REVISION] from Hugging Face, or a name from `hyps models`", kPath);
   const SettingTable jobs{
       Setting("keep", &options.keep, "all processes every image; newest, for cameras, replaces a "
               "waiting image with the next one from the same source")

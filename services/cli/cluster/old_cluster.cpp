@@ -76,6 +76,7 @@ Status limit_layout_to_0_3_0(const Peers& peers, Model& model) {
 }  // namespace
 
 Model as_of_0_1_0(Model model) {
+  model.reader.probability = answer::Probability::none;
   if (model.recognised) model.reader.detector.reset();
   if (model.recognised || model.reader.task == answer::Task::tensors) model.reader.task.reset();
   const auto stated =

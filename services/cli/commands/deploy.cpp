@@ -10,7 +10,8 @@ namespace hyps::cli {
 void add_deploy(Cli& cli) {
   auto options = std::make_shared<DeployOptions>();
   const Arguments verb = cli.add_verb("deploy", "Install a model on the cluster", false);
-  verb.option("--name", &options->name, "Name of the model in the cluster [the file name]");
+  verb.option("--name", &options->name,
+              "Name of the model in the cluster [that of its file, folder or repository]");
   for (const auto& [heading, table] : sections_of(*options)) add_options(verb, table, heading);
   verb.option("--timeout", &options->timeout_s,
               "Seconds to wait until the model is ready [120, plus 1 per MB of weights; less if it "

@@ -12,6 +12,7 @@
 #include "common/model/onnx/metadata.hpp"
 #include "common/vision/answer/families.hpp"
 #include "common/vision/answer/layout_keys.hpp"
+#include "common/vision/image/yaml.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/commands/options.hpp"
 #include "services/cli/commands/try_photo.hpp"
@@ -27,6 +28,9 @@ std::string source_of_setting(const std::string& key, const Model& model) {
   if (key == "task" && model.inherited.contains("detector")) return kConfigFile;
   const YAML::Node stated = YAML::Load(model.yaml);  // load_model() has validated it.
   if (stated[key].IsDefined()) return model.yaml_name;
+  if (stated["keras"].IsDefined() && std::ranges::count(image::kKerasKeys, key) > 0)
+    return model.yaml_name;
+  if (key == "probability") return "last layer";
   const bool is_declared =
       model.metadata.task == answer::task_of(model.reader, model.graph.outputs);
   if (key == "task" && !is_declared && stated["detector"].IsDefined()) return model.yaml_name;
@@ -38,8 +42,12 @@ std::string source_of_setting(const std::string& key, const Model& model) {
 }
 
 Inspection inspect_settings(const Model& model) {
+  const answer::Probability probability = model.reader.probability;
   const std::string yaml = fmt::format(
-      "task: {}\n{}{}{}", answer::to_string(answer::task_of(model.reader, model.graph.outputs)),
+      "task: {}\n{}{}{}{}", answer::to_string(answer::task_of(model.reader, model.graph.outputs)),
+      probability == answer::Probability::none
+          ? ""
+          : fmt::format("probability: {}\n", answer::to_string(probability)),
       model.windows.empty() ? "" : "windows: " + model.windows + "\n",
       answer::to_yaml(model.reader), image::to_yaml(model.preprocess));
   Inspection settings;
@@ -97,6 +105,13 @@ Result<Inspection> inspect_model(const ModelFiles& files) {
   found["memory_bytes"] = memory;
   found["warnings"] = model.warnings;
   if (!model.guessed.empty()) found["warnings"].push_back(guess_notice(model));
+  if (model.inherited.contains("resize") && !model.transformers.is_bilinear)
+    found["warnings"].push_back(
+        "hyps resizes bilinearly, unlike the model's own library, so scores differ slightly");
+  if (model.inherited.contains("resize") && model.transformers.model_type == "detr")
+    found["warnings"].push_back(
+        "hyps stretches each image to the input, whereas Transformers keeps its proportions; "
+        "choose a shape like your images' with --input");
   return found;
 }
 
@@ -156,7 +171,7 @@ void add_inspect(Cli& cli) {
   auto options = std::make_shared<Options>();
   const Arguments verb =
       cli.add_verb("inspect", "Show a model's inputs, outputs, settings and memory needs", true);
-  verb.option("model", &options->files.model, "MODEL.onnx").required();
+  verb.option("model", &options->files.model, kModelHelp).required();
   verb.option(
           "--try", &options->photo,
           "Search for a detector's settings by running it on this photo, and print the best three")

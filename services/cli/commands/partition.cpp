@@ -74,7 +74,7 @@ void add_partition(Cli& cli) {
   auto options = std::make_shared<PartitionOptions>();
   const Arguments verb =
       cli.add_verb("partition", "Write each partition of a model as an ONNX file", false);
-  verb.option("model", &options->files.model, "MODEL.onnx").required();
+  verb.option("model", &options->files.model, kModelHelp).required();
   verb.option("-o,--output", &options->folder, "Folder to write to").required();
   add_options(verb, settings_of(options->files));
   add_options(verb, input_settings(options->files));

@@ -265,7 +265,7 @@ void add_plan(Cli& cli) {
   auto options = std::make_shared<PlanOptions>();
   const Arguments verb =
       cli.add_verb("plan", "Show how a model would be cut into partitions", true);
-  verb.option("model", &options->files.model, "MODEL.onnx").required();
+  verb.option("model", &options->files.model, kModelHelp).required();
   add_options(verb, input_settings(options->files));
   add_options(verb, settings_of(options->cut));
   verb.flag("--cluster", &options->for_cluster, "Plan for the workers that are online");

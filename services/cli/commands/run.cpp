@@ -19,6 +19,7 @@
 #include "services/cli/commands/options.hpp"
 #include "services/cli/models/inputs.hpp"
 #include "services/cli/models/local_run.hpp"
+#include "services/cli/models/model_source.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
@@ -143,12 +144,14 @@ Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engi
 }
 
 void print_classes(const std::vector<Detection>& classes, int top) {
-  Table table({"score", "id", "label"});
+  Table table({"score", "probability", "id", "label"});
   int rows = 0;
   for (const Detection& entry : classes) {
     if (rows++ == top) break;
-    table.add({fmt::format("{:.6f}", entry.score), std::to_string(entry.id), entry.label});
+    table.add({fmt::format("{:.6f}", entry.score), probability_of(entry), std::to_string(entry.id),
+               entry.label});
   }
+  table.drop_if_empty("probability");
   fmt::print("{}", table.text());
 }
 
@@ -214,7 +217,8 @@ Result<int> run(const Cli& cli, const RunOptions& options) {
   HYPS_CHECK(check_run_outputs(options));
   const auto engine =
       engine::make_onednn_engine(options.threads, engine::kernels_named(options.engine));
-  const bool is_folder = std::filesystem::is_directory(options.files.model);
+  const bool is_folder =
+      std::filesystem::is_directory(options.files.model) && !holds_model(options.files.model);
   HYPS_TRY(FolderResult result,
            is_folder ? run_bundles(options, *engine) : run_model(options, *engine));
   for (cnn::Tensor& output : result.outputs) output = cnn::without_filling(output);
@@ -231,9 +235,11 @@ void add_run(Cli& cli) {
   auto options = std::make_shared<RunOptions>();
   const Arguments verb =
       cli.add_verb("run", "Run a model or a folder of partitions in one process", true);
-  verb.option("model", &options->files.model, "MODEL.onnx, or a folder from `hyps partition`")
+  verb.option("model", &options->files.model,
+              "MODEL.onnx, a folder with a model or from `hyps partition`, or "
+              "hf:OWNER/NAME[@REVISION] from Hugging Face")
       .required()
-      .existing_path();
+      .existing_path("hf:");
   add_options(
       verb, input_settings(
                 options->files,

@@ -257,7 +257,7 @@ void add_verify(Cli& cli) {
   auto options = std::make_shared<VerifyOptions>();
   const Arguments verb = cli.add_verb(
       "verify", "Compare the whole and the partitioned model with reference outputs", false);
-  verb.option("model", &options->files.model, "MODEL.onnx").required();
+  verb.option("model", &options->files.model, kModelHelp).required();
   verb.option("testdir", &options->folder, "ONNX test_data_set folder, or a folder of them")
       .existing_path();
   add_options(verb,

@@ -67,6 +67,13 @@ Status read_reading(const std::string& yaml, Model& model) {
   usual.scales_jpeg = model.reader.detector.has_value();
   HYPS_TRY(model.preprocess, image::parse_preprocess(yaml, usual));
   model.turns_unasked = model.preprocess.upright && !as_stored.upright;
+  if (const image::Preprocess& settings = model.preprocess;
+      settings.resize == image::Preprocess::Resize::stretch && settings.center_crop &&
+      !settings.size) {
+    model.warnings.push_back(model.yaml_name +
+                             ": 'resize: stretch' still crops away an eighth of the width and the "
+                             "height; add 'size: 0' to keep the whole image");
+  }
   return {};
 }
 

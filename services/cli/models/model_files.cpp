@@ -19,7 +19,9 @@
 #include "common/vision/image/payload.hpp"
 #include "common/vision/image/yaml.hpp"
 #include "common/vision/regions/regions.hpp"
+#include "services/cli/models/conversion.hpp"
 #include "services/cli/models/inputs.hpp"
+#include "services/cli/models/model_source.hpp"
 #include "services/cli/models/other_size.hpp"
 #include "services/cli/models/sent_shape.hpp"
 #include "services/cli/models/size_inputs.hpp"
@@ -117,10 +119,25 @@ Status read_option_keys(Model& model) {
   });
 }
 
+// The network is built for one shape, so nothing remains to be said about its input.
+Status build_from_safetensors(Model& model) {
+  const onnx::GivenInputs given = std::exchange(model.given, {});
+  if (!given.constants.empty() || given.shapes.size() > given.shapes.count("pixel_values"))
+    return invalid("its only input is the image, pixel_values; give --input only a shape");
+  cnn::Shape shape = given.shapes.empty() ? given.shape : given.shapes.begin()->second;
+  if (shape.empty())
+    shape = model.transformers.shape_of({.name = "", .shape = {1, 3, -1, -1}}).value_or(shape);
+  HYPS_TRY(model.file, convert(model.file.parent_path(), shape));
+  return {};
+}
+
 }  // namespace
 
 std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const {
-  const std::filesystem::path file = model;
+  const auto source = names_repository(model) ? invalid("") : find_model(model);
+  const std::filesystem::path file = source ? source->file : std::filesystem::path(model);
+  if (file != model) more.push_back(file);
+  if (source && source->has_safetensors) more.push_back(file.parent_path() / kWeightsFile);
   const std::string stem = file.parent_path() / file.stem();
   more.insert(more.end(), {model, labels.empty() ? stem + ".labels.txt" : labels,
                            preprocess.empty() ? stem + ".yaml" : preprocess,
@@ -150,9 +167,10 @@ bool keeps_int8_weights(const Model& model) {
 
 Result<Model> load_network(const ModelFiles& files) {
   Model model;
-  model.file = files.model;
-  model.name = model_name_of(model.file);
   HYPS_TRY(Inputs inputs, parse_inputs(files.inputs));
+  HYPS_TRY(const ModelSource source, find_model(files.model));
+  model.file = source.file;
+  model.name = source.name;
   model.payload = std::move(inputs.payload);
   model.given = std::move(inputs.given);
   const std::filesystem::path stem = model.file.parent_path() / model.file.stem();
@@ -160,9 +178,13 @@ Result<Model> load_network(const ModelFiles& files) {
   HYPS_CHECK(read_yaml_file(files.preprocess, stem, model));
   if (const Status read = read_option_keys(model); !read)
     return read.error().about(model.yaml_path);
+  model.transformers = read_transformers_files(model.file, model.warnings);
+  if (source.has_safetensors) {
+    if (const Status built = build_from_safetensors(model); !built)
+      return built.error().about(files.model);
+  }
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
   if (files.precision == "int8") model.rounding = onnx::Rounding::all;
-  model.transformers = read_transformers_files(model.file, model.warnings);
   if (files.as_of_0_4_0) {
     model.int8 = onnx::Int8Weights::widened;
     model.transformers.task.clear();

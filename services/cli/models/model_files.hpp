@@ -16,8 +16,11 @@
 
 namespace hyps::cli {
 
+inline constexpr const char* kModelHelp =
+    "MODEL.onnx, a folder with a model, or hf:OWNER/NAME[@REVISION] from Hugging Face";
+
 struct ModelFiles {
-  std::string model;                // path as given
+  std::string model;                // A file, a folder or hf:OWNER/NAME, as given.
   std::string labels;               // path; empty: beside the model if there
   std::string preprocess;           // path; empty: beside the model if there, else ImageNet's usual
   std::vector<std::string> inputs;  // as given (inputs.hpp)

@@ -11,6 +11,7 @@
 #include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/units.hpp"
+#include "services/cli/models/hugging_face.hpp"
 
 namespace hyps::cli {
 
@@ -93,8 +94,7 @@ Result<fs::path> coco_labels_file() {
 
 Result<fs::path> fetched(const Network& network) {
   HYPS_TRY(const fs::path models, folder());
-  const fs::path cache = environment("XDG_CACHE_HOME", environment("HOME", "/tmp") + "/.cache");
-  const fs::path target = cache / "hyps" / "models";
+  const fs::path target = cache_folder() / "models";
   const fs::path file = target / (network.name + ".onnx");
   if (!fs::exists(file)) {
     fmt::print(stderr, "fetching {}, {}, {}\n", network.name, format_bytes(network.bytes),

@@ -117,16 +117,22 @@ void find_unknown_steps(const json& processor, TransformersFiles& files) {
   }
 }
 
-void read_processor(const json& processor, TransformersFiles& files) {
-  read_geometry(processor, files);
-  read_values(processor, files);
-  find_unknown_steps(processor, files);
+void check_settings(const TransformersFiles& files) {
   auto keys = files.geometry_for({1, 3, files.height, files.width});
   keys.insert(files.values.begin(), files.values.end());
   for (const auto& [key, value] : keys) {
     if (!image::parse_preprocess(fmt::format("{}: {}", key, value)))
       throw std::out_of_range(fmt::format("it gives the invalid setting '{}: {}'", key, value));
   }
+}
+
+void read_processor(const json& processor, TransformersFiles& files) {
+  read_geometry(processor, files);
+  read_values(processor, files);
+  find_unknown_steps(processor, files);
+  files.is_bilinear = processor.value("resample", json(2)) == 2;  // It is a filter of Pillow.
+  check_settings(files);
+  files.processor_file = kProcessorFile;
 }
 
 void read_combined_processor(const json& processor, TransformersFiles& files) {
@@ -150,20 +156,52 @@ TransformersFiles::Keys task_of_architecture(const std::string& name) {
   return {};
 }
 
+void add_label(std::string name, TransformersFiles& files) {
+  std::ranges::replace(name, '\n', ' ');
+  files.labels += name + "\n";
+}
+
+// timm keeps its preprocessing and its labels in config.json too.
+void read_timm_config(const json& config, TransformersFiles& files) {
+  const json& usual = config.at("pretrained_cfg");
+  files.model_type = "timm";
+  files.processor_file = kConfigFile;
+  files.height = usual.at("input_size").at(1).get<int>();
+  files.width = usual.at("input_size").at(2).get<int>();
+  if (std::min(files.height, files.width) < 1) throw std::out_of_range("a size is not positive");
+  const double share = std::clamp(usual.value("crop_pct", 0.875), 0.1, 1.0);
+  files.side = static_cast<std::int64_t>(static_cast<double>(files.height) / share);
+  files.is_bilinear = usual.value("interpolation", "bilinear") == "bilinear";
+  const std::string mode = usual.value("crop_mode", "center");
+  if (mode != "center" && mode != "squash") files.unknown_steps.push_back("crop_mode: " + mode);
+  files.geometry = {{"resize", mode == "squash" ? "stretch" : "shorter_side"},
+                    {"center_crop", "true"},
+                    {"rounding", "torchvision"}};
+  read_values({{"image_mean", usual.at("mean")}, {"image_std", usual.at("std")}}, files);
+  check_settings(files);
+  files.task = {{"task", config.value("num_classes", 1) > 0 ? "classify" : "embed"}};
+  const json descriptions = config.value("label_descriptions", json::object());
+  for (const json& name : config.value("label_names", json::array()))
+    add_label(descriptions.value(name.get<std::string>(), name.get<std::string>()), files);
+}
+
 void read_config(const json& config, TransformersFiles& files) {
+  if (config.contains("pretrained_cfg")) return read_timm_config(config, files);
   if (!config.contains("model_type")) return;  // Many programs have a file of this name.
   files.model_type = config.at("model_type");
   files.major_version = std::strtol(config.value("transformers_version", "").c_str(), nullptr, 10);
   const auto architectures = config.value("architectures", json());
   if (!architectures.empty())
     files.task = task_of_architecture(architectures.at(0).get<std::string>());
+  const std::string problem = config.value("problem_type", "");
+  if (files.task.contains("task") && files.task.at("task") == "classify") {
+    if (problem == "multi_label_classification") files.task["probability"] = "sigmoid";
+    if (problem == "regression") files.task["probability"] = "none";
+  }
   const json names = config.value("id2label", json::object());
   if (names.value("0", "") == "LABEL_0") return;  // A placeholder.
-  for (std::size_t id = 0; id < names.size(); ++id) {
-    std::string name = names.at(std::to_string(id)).get<std::string>();
-    std::ranges::replace(name, '\n', ' ');
-    files.labels += name + "\n";
-  }
+  for (std::size_t id = 0; id < names.size(); ++id)
+    add_label(names.at(std::to_string(id)).get<std::string>(), files);
 }
 
 // Brackets in strings count too.

@@ -29,6 +29,7 @@ struct TransformersFiles {
   std::vector<std::string> unknown_steps;
   std::string model_type;
   long major_version = 0;
+  bool is_bilinear = true;  // Whether the library resizes as hyps does.
 
   // For an input with open axes; nothing if the files do not determine them.
   [[nodiscard]] std::optional<cnn::Shape> shape_of(const cnn::Value& open) const;

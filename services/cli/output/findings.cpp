@@ -29,6 +29,10 @@ std::string name_of(const Detection& found) {
   return found.label.empty() ? fmt::format("class {}", found.id) : printable(found.label);
 }
 
+std::string probability_of(const Detection& found) {
+  return found.probability ? fmt::format("{:.4f}", *found.probability) : "";
+}
+
 std::vector<Finding> findings_of(const ImageResult& result, int top) {
   if (result.is(Kind::text)) {
     return {{'"' + printable(result.text) + '"', fmt::format("{:.4f}", result.text_score), ""}};
@@ -45,7 +49,7 @@ std::vector<Finding> findings_of(const ImageResult& result, int top) {
     findings.push_back(
         {name_of(found), fmt::format("{:.4f}", found.score),
          result.is(Kind::boxes) ? fmt::format("{:.0f},{:.0f} {:.0f},{:.0f}", x1, y1, x2, y2) : "",
-         then_of(found)});
+         then_of(found), probability_of(found)});
   }
   if (!findings.empty()) return findings;
   if (detects) return {{"nothing found", "", ""}};
@@ -63,7 +67,8 @@ std::string in_one_line(const std::vector<Finding>& findings) {
   std::string line;
   for (const Finding& finding : findings) {
     line += (line.empty() ? "" : ", ") + finding.what;
-    if (!finding.score.empty()) line += " " + finding.score;
+    const std::string& number = finding.probability.empty() ? finding.score : finding.probability;
+    if (!number.empty()) line += " " + number;
     if (!finding.then.empty()) line += " (" + finding.then + ")";
   }
   return line;

@@ -13,7 +13,8 @@ struct Finding {
   std::string what;   // "dog", "class 16", "nothing found", "2 outputs"
   std::string score;  // "0.8285", "nan"; empty: there is none
   std::string box;    // "133,207 325,542": corners in pixels of the picture; empty: there is none
-  std::string then = {};  // What second models found in it: "colour: blue 0.9800; …"
+  std::string then = {};         // What second models found in it: "colour: blue 0.9800; …"
+  std::string probability = {};  // Only a class whose score is a logit has one.
 };
 
 // At most `top` of them, at least one; 0: one class, or ten detections.
@@ -22,6 +23,7 @@ std::vector<Finding> findings_of(const ImageResult& result, int top);
 // The same for a result from the hub, which may be malformed.
 std::vector<Finding> findings_in(const nlohmann::json& answer, int top);
 std::string name_of(const Detection& found);
+std::string probability_of(const Detection& found);
 
 // All in one line: "dog 0.8285, car 0.8094, …"
 std::string in_one_line(const std::vector<Finding>& findings);

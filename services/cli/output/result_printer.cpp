@@ -21,7 +21,7 @@ void ResultPrinter::add(const Json& result, const reply::Outcome& outcome) {
       result.contains("time_s") ? fmt::format("{:.3f} s", result.value("time_s", 0.0)) : "";
   if (!outcome.is_done()) {
     return table_.add(
-        {image, enum_name(outcome.state), "", "", "", "", outcome.job, time, outcome.error});
+        {image, enum_name(outcome.state), "", "", "", "", "", outcome.job, time, outcome.error});
   }
   const std::vector<Finding> findings = findings_in(result, top_);
   Texts notes;
@@ -34,14 +34,15 @@ void ResultPrinter::add(const Json& result, const reply::Outcome& outcome) {
   Texts rest{fmt::format("{}.0", outcome.latency_ms.value_or(0)), outcome.job, time,
              fmt::format("{}", fmt::join(notes, "; "))};
   for (const Finding& found : findings) {
-    table_.add({std::exchange(image, ""), found.what, found.score, found.box, found.then, rest[0],
-                rest[1], rest[2], rest[3]});
+    table_.add({std::exchange(image, ""), found.what, found.score, found.probability, found.box,
+                found.then, rest[0], rest[1], rest[2], rest[3]});
     rest.assign(rest.size(), "");
   }
 }
 
 void ResultPrinter::flush() {
-  if (!is_json_ && count_ > 0) fmt::print("{}", table_.take_text({"TIME", "BOX", "THEN"}));
+  if (!is_json_ && count_ > 0)
+    fmt::print("{}", table_.take_text({"TIME", "PROBABILITY", "BOX", "THEN"}));
   flush_output();
 }
 

@@ -18,7 +18,7 @@ class ResultPrinter {
  private:
   const bool is_json_;
   const int top_;
-  Table table_{{"IMAGE", "ANSWER", "SCORE", "BOX", "THEN", "MS", "JOB", "TIME", ""}};
+  Table table_{{"IMAGE", "ANSWER", "SCORE", "PROBABILITY", "BOX", "THEN", "MS", "JOB", "TIME", ""}};
   std::size_t count_ = 0;
 };
 

@@ -134,7 +134,7 @@ std::string model_text(const State& s, const ModelName& name) {
   const protocol::ModelOptions& options = model.options;
   reply::ModelDetails out{model_reply(s, model)};
   add_files(model.files, out.files);
-  out.image_bytes = std::llround(s.models.usage(name).reported_image_bytes);
+  out.image_bytes = std::llround(s.models.usage(name).mean_image_bytes);
   if (const auto* plan = s.plans.find(model.plan)) add_plan(s, *plan, out);
   const bool has_objective = options.fixed_objective || model.wanted_objective != "latency";
   const Json replication = parse_json_or_discard(model.wanted_replication);

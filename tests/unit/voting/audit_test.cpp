@@ -54,6 +54,16 @@ TEST(Likeness, OfTextsAndEmbeddings) {
   EXPECT_EQ(compared(sure, vector), Likeness::beyond);
 }
 
+TEST(Likeness, OnlyAProbabilityThatBothGiveIsCompared) {
+  const auto with = [](const std::string& more) {
+    return Blob::of(R"({"outputs":[{"digest":"0"}],"top":[{"id":1,"score":7.5)" + more + "}]}");
+  };
+  const Blob sure = with(R"(,"probability":0.9)");
+  EXPECT_EQ(likeness_of_answers(with(""), sure), Likeness::same);
+  EXPECT_EQ(likeness_of_answers(sure, with("")), Likeness::same);
+  EXPECT_EQ(likeness_of_answers(with(R"(,"probability":0.1)"), sure), Likeness::beyond);
+}
+
 TEST(Likeness, OfAnswers) {
   const Blob known = answer("00", 0.9, "a", 0.1);
   EXPECT_EQ(likeness_of_answers(known, known), Likeness::same);

@@ -1,0 +1,13 @@
+// Recognises model files of other formats, so that an error can say how to convert them.
+#pragma once
+
+#include <string_view>
+
+#include "common/base/result.hpp"
+
+namespace hyps::onnx {
+
+// Errors: invalid, with the format's name and the commands that convert it.
+Status refuse_foreign_format(std::string_view bytes);
+
+}  // namespace hyps::onnx

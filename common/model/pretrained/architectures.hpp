@@ -1,0 +1,53 @@
+// Each architecture adds its layers to the builder, and returns its outputs.
+#pragma once
+
+#include "common/model/pretrained/config.hpp"
+#include "common/model/pretrained/weights.hpp"
+
+namespace hyps::pretrained {
+
+struct Source {
+  Config config;
+  Weights& weights;
+  zoo::Builder& builder;
+  cnn::Shape input;
+  std::string class_name;  // Such as "ViTForImageClassification".
+
+  [[nodiscard]] bool classifies() const { return !class_name.ends_with("Model"); }
+  // A linear layer with as many neurons as its weights have.
+  [[nodiscard]] zoo::Map linear(const std::string& name, const zoo::Map& x,
+                                bool has_bias = true) const {
+    return builder.linear(name, x, weights.shape_of(name + ".weight", 2)[0], has_bias);
+  }
+  [[nodiscard]] zoo::Map classifier(const std::string& name, const zoo::Map& x) const {
+    return builder.fully_connected(name, x, weights.shape_of(name + ".weight", 2)[0]);
+  }
+  [[nodiscard]] zoo::Map activation(const std::string& name, const zoo::Map& x,
+                                    const std::string& function) const {
+    return function == "gelu" ? builder.gelu(name, x) : builder.relu(name, x);
+  }
+  [[nodiscard]] zoo::Map output(const char* name, const zoo::Map& x) const {
+    return builder.apply("Identity", name, {x});
+  }
+};
+
+using Outputs = std::vector<zoo::Map>;
+
+Outputs vision_transformer(const Source& source);  // ViT, DeiT and DINOv2.
+Outputs transformers_resnet(const Source& source);
+Outputs timm_resnet(const Source& source);
+Outputs detr(const Source& source);
+
+struct FeatureMap {
+  zoo::Map map;
+  std::int64_t stride = 0;  // In pixels of the input.
+};
+
+// The layers of a ResNet before its pooling.
+FeatureMap transformers_resnet_body(const Source& source, const std::string& prefix,
+                                    const Config& config);
+// With `is_dilated`, the last stage keeps the resolution.
+FeatureMap timm_resnet_body(const Source& source, const std::string& prefix, bool is_dilated);
+bool is_timm_resnet(const std::string& architecture);
+
+}  // namespace hyps::pretrained

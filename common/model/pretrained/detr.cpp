@@ -1,0 +1,140 @@
+// DETR (Carion et al. 2020): a ResNet, and a transformer that turns queries into boxes.
+#include <fmt/format.h>
+
+#include <cmath>
+#include <numbers>
+
+#include "common/model/pretrained/architectures.hpp"
+
+namespace hyps::pretrained {
+namespace {
+
+// The first half of a token's channels encodes its row, and the second half its column.
+cnn::Tensor sine_positions(std::int64_t rows, std::int64_t columns, std::int64_t width) {
+  constexpr double kTemperature = 10'000;
+  const std::int64_t half = width / 2;
+  std::vector<float> values;
+  const auto encode = [&](std::int64_t index, std::int64_t count) {
+    const double turn =
+        2 * std::numbers::pi * static_cast<double>(index + 1) / (static_cast<double>(count) + 1e-6);
+    for (std::int64_t i = 0; i < half; i += 2) {
+      const double angle =
+          turn / std::pow(kTemperature, static_cast<double>(i) / static_cast<double>(half));
+      values.push_back(static_cast<float>(std::sin(angle)));
+      values.push_back(static_cast<float>(std::cos(angle)));
+    }
+  };
+  for (std::int64_t cell = 0; cell < rows * columns; ++cell) {
+    encode(cell / columns, rows);
+    encode(cell % columns, columns);
+  }
+  return cnn::Tensor::floats({1, rows * columns, width}, std::move(values));
+}
+
+class Detr {
+ public:
+  explicit Detr(const Source& source)
+      : s_(source), b_(source.builder), width_(source.config.count("d_model", 256)) {}
+
+  Outputs build() {
+    s_.config.choice("position_embedding_type", {"sine"});
+    if (width_ % 4 != 0) s_.config.refuse("d_model");
+    const Sequence image = encode(backbone("model.backbone.conv_encoder.model."));
+    const zoo::Map x = decode(image);
+    const zoo::Map logits = s_.output("logits", s_.linear("class_labels_classifier", x));
+    zoo::Map box = x;
+    for (int i = 0; i < 3; ++i) {
+      const std::string name = fmt::format("bbox_predictor.layers.{}", i);
+      box = s_.linear(name, box);
+      if (i < 2) box = b_.relu(name + ".relu", box);
+    }
+    return {logits, b_.sigmoid("pred_boxes", box)};
+  }
+
+ private:
+  static constexpr float kEpsilon = 1e-5F;
+  struct Sequence {
+    zoo::Map tokens;
+    zoo::Map positions;
+  };
+
+  FeatureMap backbone(const std::string& prefix) {
+    const bool is_dilated = s_.config.flag("dilation", false);
+    s_.config.require_empty("backbone_kwargs", {"in_chans", "out_indices", "output_stride"});
+    if (!s_.config.flag("use_timm_backbone", true)) {
+      if (is_dilated) s_.config.refuse("dilation");
+      const Config own = s_.config.section("backbone_config");
+      own.choice("model_type", {"resnet"});
+      return transformers_resnet_body(s_, prefix, own);
+    }
+    if (!is_timm_resnet(s_.config.text("backbone", "resnet50"))) s_.config.refuse("backbone");
+    const Config arguments = s_.config.section("backbone_kwargs");
+    const bool pools_shortcuts = s_.weights.has(prefix + "layer4.0.downsample.2.weight");
+    if (is_dilated && pools_shortcuts) s_.config.refuse("dilation");
+    if (!is_dilated && arguments.count("output_stride", 32) != 32)
+      arguments.refuse("output_stride");
+    return timm_resnet_body(s_, prefix, is_dilated);
+  }
+
+  Sequence encode(const FeatureMap& features) {
+    const zoo::Map projected =
+        b_.conv("model.input_projection", features.map, zoo::Conv{.channels = width_});
+    const auto cells = [&](std::int64_t pixels) {
+      return (pixels + features.stride - 1) / features.stride;
+    };
+    Sequence x{b_.tokens("model.tokens", projected),
+               b_.tensor("model.positions",
+                         sine_positions(cells(s_.input[2]), cells(s_.input[3]), width_))};
+    const std::int64_t heads = s_.config.heads("encoder_attention_heads", 8, width_);
+    for (std::int64_t i = 0; i < s_.config.count("encoder_layers", 6); ++i) {
+      const std::string at = fmt::format("model.encoder.layers.{}.", i);
+      x.tokens = perceptron(at, attend(at + "self_attn", x, x, heads));
+    }
+    return x;
+  }
+
+  zoo::Map decode(const Sequence& image) {
+    const std::int64_t count = s_.config.count("num_queries", 100);
+    const zoo::Map places = b_.parameter("model.query_position_embeddings.weight", {count, width_});
+    const std::vector<float> zeros(static_cast<std::size_t>(count * width_));
+    Sequence x{b_.tensor("model.queries", cnn::Tensor::floats({1, count, width_}, zeros)), places};
+    const std::int64_t heads = s_.config.heads("decoder_attention_heads", 8, width_);
+    for (std::int64_t i = 0; i < s_.config.count("decoder_layers", 6); ++i) {
+      const std::string at = fmt::format("model.decoder.layers.{}.", i);
+      x.tokens = attend(at + "self_attn", x, x, heads);
+      x.tokens = perceptron(at, attend(at + "encoder_attn", x, image, heads));
+    }
+    return b_.layer_norm("model.decoder.layernorm", x.tokens, kEpsilon);
+  }
+
+  // Positions are added to the queries and the keys, but not to the values.
+  zoo::Map attend(const std::string& name, const Sequence& x, const Sequence& to,
+                  std::int64_t heads) {
+    const zoo::Map asking = b_.add(name + ".asking", x.tokens, x.positions);
+    const zoo::Map asked = &x == &to ? asking : b_.add(name + ".asked", to.tokens, to.positions);
+    const zoo::Map queries = b_.linear(name + ".q_proj", asking, width_);
+    const zoo::Map keys = b_.linear(name + ".k_proj", asked, width_);
+    const zoo::Map values = b_.linear(name + ".v_proj", to.tokens, width_);
+    const zoo::Map y =
+        b_.linear(name + ".out_proj", b_.attention(name, queries, keys, values, heads), width_);
+    return b_.layer_norm(name + "_layer_norm", b_.add(name + ".sum", y, x.tokens), kEpsilon);
+  }
+
+  zoo::Map perceptron(const std::string& at, const zoo::Map& x) {
+    const zoo::Map hidden =
+        s_.activation(at + "activation", s_.linear(at + "fc1", x),
+                      s_.config.choice("activation_function", {"relu", "gelu"}));
+    const zoo::Map y = b_.add(at + "sum", b_.linear(at + "fc2", hidden, width_), x);
+    return b_.layer_norm(at + "final_layer_norm", y, kEpsilon);
+  }
+
+  const Source& s_;
+  zoo::Builder& b_;
+  const std::int64_t width_;
+};
+
+}  // namespace
+
+Outputs detr(const Source& source) { return Detr(source).build(); }
+
+}  // namespace hyps::pretrained

@@ -1,0 +1,36 @@
+// A model's tensors, as the builder takes them. Every function may throw an Error.
+#pragma once
+
+#include <set>
+
+#include "common/model/pretrained/pretrained.hpp"
+#include "common/model/pretrained/safetensors.hpp"
+#include "common/model/zoo/builder.hpp"
+
+namespace hyps::pretrained {
+
+class Weights final : public zoo::TrainedWeights {
+ public:
+  Weights(const std::vector<Blob>& files, Spill spill);
+
+  cnn::Tensor get(const std::string& name, const cnn::Shape& shape) override;
+  cnn::Tensor get_transposed(const std::string& name, std::int64_t rows,
+                             std::int64_t columns) override;
+
+  [[nodiscard]] bool has(const std::string& name) const { return tensors_.contains(name); }
+  [[nodiscard]] const cnn::Shape& shape_of(const std::string& name, std::size_t rank) const;
+  // Inference does not need the tensors whose names have this prefix.
+  void ignore(const std::string& prefix);
+  void check_all_used() const;
+
+ private:
+  [[nodiscard]] const StoredTensor& find(const std::string& name) const;
+  const StoredTensor& use(const std::string& name, const cnn::Shape& shape);
+  [[nodiscard]] cnn::Tensor keep(cnn::Shape shape, std::vector<float> values) const;
+
+  StoredTensors tensors_;
+  std::set<std::string> used_;
+  Spill spill_;
+};
+
+}  // namespace hyps::pretrained

@@ -1,0 +1,110 @@
+#include "services/cli/models/conversion.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/descriptor.hpp"
+#include "common/base/digest.hpp"
+#include "common/base/file.hpp"
+#include "common/base/json.hpp"
+#include "common/base/text.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/model/pretrained/pretrained.hpp"
+#include "services/cli/models/hugging_face.hpp"
+#include "services/cli/models/transformers_files.hpp"
+
+namespace hyps::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMaxJsonBytes = 16U << 20U;
+
+Status write_network(const std::string& config, const std::vector<Blob>& weights,
+                     const cnn::Shape& input, const fs::path& file) {
+  // The mapping outlives the file's name.
+  const auto spill = [path = file.parent_path() / "tensor"](const Blob& bytes) -> Result<Blob> {
+    HYPS_CHECK(write_file(path, bytes.bytes()));
+    Result<Blob> mapped = map_file(path);
+    ::unlink(path.c_str());
+    return mapped;
+  };
+  HYPS_TRY(const cnn::Graph graph, pretrained::build(config, weights, input, spill));
+  HYPS_CHECK(onnx::save(graph, file));
+  for (const fs::path& written : {file, file.parent_path() / "weights.bin"})
+    (void)::fdatasync(Descriptor::for_writing(written, 0, 0).number());
+  return {};
+}
+
+}  // namespace
+
+Error with_export_advice(Error error, const std::string& origin) {
+  if (error.kind != ErrorKind::unsupported) return error;
+  error.message += fmt::format(
+      ". Export it on a PC with `pip install 'optimum-onnx[onnxruntime]' timm` and `optimum-cli "
+      "export onnx --model {} exported`, and give hyps the folder `exported`",
+      origin);
+  return error;
+}
+
+Result<std::string> read_config(const fs::path& folder) {
+  return read_text_file(folder / kConfigFile, kMaxJsonBytes);
+}
+
+Result<std::set<std::string>> weight_files_in(const fs::path& folder) {
+  std::error_code error;
+  if (fs::exists(folder / kWeightsFile, error)) return std::set<std::string>{kWeightsFile};
+  HYPS_TRY(const std::string text, read_text_file(folder / kWeightsIndex, kMaxJsonBytes));
+  const nlohmann::json index = parse_json_or_discard(text);
+  const Error malformed =
+      invalid(fmt::format("{} does not list files of its own folder", kWeightsIndex));
+  if (!index.contains("weight_map")) return malformed;
+  std::set<std::string> files;
+  for (const nlohmann::json& file : index["weight_map"]) {
+    if (!file.is_string() || file.get<std::string>().find('/') != std::string::npos)
+      return malformed;
+    files.insert(file.get<std::string>());
+  }
+  return files;
+}
+
+Result<fs::path> convert(const fs::path& folder, const cnn::Shape& input) {
+  HYPS_TRY(const std::string config, read_config(folder));
+  HYPS_TRY(const auto files, weight_files_in(folder));
+  std::error_code error;
+  std::vector<Blob> weights;
+  std::string stamp = HYPS_VERSION + cnn::to_string(input) + config;
+  for (const std::string& file : files) {
+    HYPS_TRY(weights.emplace_back(), map_file(folder / file));
+    stamp += fmt::format("{} {} {}", file, weights.back().size(),
+                         fs::last_write_time(folder / file, error).time_since_epoch().count());
+  }
+  stamp = digest_of(stamp).hex();
+  const fs::path place =
+      cache_folder() / "converted" / digest_of(fs::canonical(folder, error).native()).hex();
+  const fs::path file = place / stamp / "model.onnx";
+  if (fs::exists(file, error)) return file;
+  fs::create_directories(place, error);
+  const Descriptor lock = Descriptor::for_writing(place.string() + ".lock", O_CREAT, 0666);
+  if (::flock(lock.number(), LOCK_EX) != 0) {
+    return Error{ErrorKind::io,
+                 "cannot write to " + place.string() + "; set XDG_CACHE_HOME to a writable folder"};
+  }
+  if (fs::exists(file, error)) return file;
+  // Each folder keeps only its latest conversion.
+  fs::remove_all(place, error);
+  const fs::path partial = place / "partial";
+  fs::create_directories(partial, error);
+  const Status written = write_network(config, weights, input, partial / "model.onnx");
+  if (written) fs::rename(partial, file.parent_path(), error);
+  if (written && !error) return file;
+  const Error failure = written ? Error{ErrorKind::io, error.message()} : written.error();
+  fs::remove_all(place, error);
+  return with_export_advice(failure, folder);
+}
+
+}  // namespace hyps::cli

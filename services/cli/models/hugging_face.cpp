@@ -1,0 +1,202 @@
+#include "services/cli/models/hugging_face.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <openssl/evp.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <nlohmann/json.hpp>
+#include <regex>
+
+#include "common/base/child_process.hpp"
+#include "common/base/file.hpp"
+#include "common/base/json.hpp"
+#include "common/base/printable.hpp"
+#include "common/base/text.hpp"
+#include "common/base/units.hpp"
+#include "services/cli/models/curl_request.hpp"
+
+namespace hyps::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kSha1Digits = 40;
+constexpr std::size_t kSha256Digits = 64;
+
+// Such a path needs no escapes in a URL, and cannot lead out of its folder.
+bool is_plain_path(const std::string& path) {
+  static const std::regex kPlain(R"(\w[\w.+=-]*(/\w[\w.+=-]*)*)");
+  return path.size() <= 200 && std::regex_match(path, kPlain);
+}
+
+bool is_hex(const std::string& text, std::size_t digits) {
+  return text.size() == digits && text.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
+bool is_offline() {
+  const std::string value = lower_case(environment("HF_HUB_OFFLINE"));
+  return value == "1" || value == "on" || value == "yes" || value == "true";
+}
+
+Error offline() {
+  return {ErrorKind::not_found, "it is not in the cache, and HF_HUB_OFFLINE is set"};
+}
+
+Request request_for(const std::string& path) {
+  std::string endpoint = environment("HF_ENDPOINT", "https://huggingface.co");
+  if (endpoint.ends_with('/')) endpoint.pop_back();
+  return {endpoint + "/" + path, environment("HF_TOKEN")};
+}
+
+Error with_advice(Error error) {
+  if (error.kind == ErrorKind::not_found)
+    error.message += "; check the name, and set HF_TOKEN for a private or gated model";
+  if (error.kind == ErrorKind::disconnected)
+    error = {ErrorKind::io, error.message + "; repeat the command, and it continues"};
+  return error;
+}
+
+// A large file is redirected, and only the first reply's own headers then describe it.
+std::string header_of(const std::string& headers, const std::string& linked,
+                      const std::string& own) {
+  std::string value;
+  for (const std::string& line : split(lower_case(headers), '\n')) {
+    const std::string name = line.substr(0, line.find(':'));
+    if (name != linked && name != own) continue;
+    value =
+        std::regex_replace(line.substr(name.size(), 200), std::regex(R"(^:\s*(w/)?|["\s])"), "");
+    if (name == linked) break;
+  }
+  return value;
+}
+
+// Git names a small file by the SHA-1 of a header and its content, and Git LFS by its SHA-256.
+bool has_checksum(const fs::path& file, const std::string& checksum) {
+  const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(),
+                                                                   EVP_MD_CTX_free);
+  const bool is_git = checksum.size() == kSha1Digits;
+  EVP_DigestInit_ex(context.get(), is_git ? EVP_sha1() : EVP_sha256(), nullptr);
+  std::error_code error;
+  const std::string header = fmt::format("blob {}", fs::file_size(file, error));
+  if (is_git) EVP_DigestUpdate(context.get(), header.c_str(), header.size() + 1);
+  std::ifstream in(file, std::ios::binary);
+  for (std::string piece(1U << 20U, '\0'); in.read(piece.data(), std::ssize(piece)).gcount() > 0;)
+    EVP_DigestUpdate(context.get(), piece.data(), static_cast<std::size_t>(in.gcount()));
+  std::vector<unsigned char> digest(checksum.size() / 2);
+  EVP_DigestFinal_ex(context.get(), digest.data(), nullptr);
+  return fmt::format("{:02x}", fmt::join(digest, "")) == checksum;
+}
+
+fs::path folder_of(const std::string& name) { return cache_folder() / "hugging-face" / name; }
+
+Status create_cache(const fs::path& folder) {
+  std::error_code error;
+  fs::create_directories(folder, error);
+  if (!error) return {};
+  return Error{ErrorKind::io,
+               fmt::format("cannot create {}: {}; set XDG_CACHE_HOME to a writable folder",
+                           folder.string(), error.message())};
+}
+
+}  // namespace
+
+fs::path cache_folder() {
+  return fs::path(environment("XDG_CACHE_HOME", environment("HOME", "/tmp") + "/.cache")) / "hyps";
+}
+
+fs::path Repository::folder() const { return folder_of(name_) / commit_; }
+
+Status Repository::read_listing(const std::string& json) try {
+  const nlohmann::json listing = parse_json(json);
+  commit_ = listing.at("sha").get<std::string>();
+  if (!is_hex(commit_, kSha1Digits)) throw std::invalid_argument("commit");
+  for (const nlohmann::json& file : listing.at("siblings")) {
+    if (const auto path = file.at("rfilename").get<std::string>(); is_plain_path(path))
+      files_.insert(path);
+  }
+  if (!listing.contains("tags")) return {};
+  for (const nlohmann::json& tag : listing["tags"]) {
+    const auto text = tag.get<std::string>();
+    if (text.starts_with("license:")) licence_ = printable(text.substr(text.find(':') + 1, 100));
+  }
+  return {};
+} catch (const std::exception&) {
+  return Error{ErrorKind::io, "the server's reply is not a list of files; check HF_ENDPOINT"};
+}
+
+Result<Repository> Repository::open(const std::string& name, const std::string& revision) {
+  if (!is_plain_path(name) || std::ranges::count(name, '/') != 1 || !is_plain_path(revision))
+    return invalid("write hf:OWNER/NAME, or hf:OWNER/NAME@REVISION");
+  const std::string escaped = std::regex_replace(revision, std::regex("/"), "%2F");
+  const fs::path cached = folder_of(name) / "revisions" / escaped;
+  Repository repository;
+  repository.name_ = name;
+  const auto known = read_text_file(cached, 16U << 20U);
+  const bool is_known = known && repository.read_listing(*known);
+  if (is_known && (is_offline() || revision == repository.commit_)) return repository;
+  if (is_offline()) return offline();
+  const auto listing = get_text(request_for("api/models/" + name + "/revision/" + escaped));
+  if (!listing && is_known && listing.error().kind == ErrorKind::disconnected) {
+    fmt::print(stderr, "using the cached copy of {}: {}\n", name, listing.error().message);
+    return repository;
+  }
+  if (!listing) return with_advice(listing.error());
+  repository.files_.clear();
+  HYPS_CHECK(repository.read_listing(*listing));
+  HYPS_CHECK(create_cache(cached.parent_path()));
+  for (const fs::path& file : {cached, cached.parent_path() / repository.commit_})
+    HYPS_CHECK(write_file(file, *listing));
+  return repository;
+}
+
+Status Repository::fetch(const std::string& file) const {
+  if (!files_.contains(file))
+    return Error{ErrorKind::not_found, "the repository has no " + printable(file)};
+  std::error_code error;
+  if (fs::exists(folder() / file, error)) return {};
+  const Status status = is_offline() ? offline() : download(file);
+  return status ? status : status.error().about(file);
+}
+
+// A file gets its name only once it is verified and synced.
+Status Repository::download(const std::string& file) const {
+  const fs::path target = folder() / file;
+  const fs::path partial = target.string() + ".part";
+  HYPS_CHECK(create_cache(target.parent_path()));
+  const Descriptor lock = Descriptor::for_writing(folder() / ".lock", O_CREAT, 0666);
+  (void)::flock(lock.number(), LOCK_EX);  // Another command may be downloading it.
+  std::error_code error;
+  if (fs::exists(target, error)) return {};
+  const Request request = request_for(name_ + "/resolve/" + commit_ + "/" + file);
+  const auto headers = get_headers(request);
+  if (!headers) return with_advice(headers.error());
+  const std::string checksum = header_of(*headers, "x-linked-etag", "etag");
+  if (!is_hex(checksum, kSha1Digits) && !is_hex(checksum, kSha256Digits))
+    return Error{ErrorKind::io, "the server gives no checksum for it; check HF_ENDPOINT"};
+  const std::uint64_t bytes =
+      std::strtoull(header_of(*headers, "x-linked-size", "content-length").c_str(), nullptr, 10);
+  if (bytes >= 1U << 20U)
+    fmt::print(stderr, "downloading {}, {}\n", file,
+               format_bytes(static_cast<std::int64_t>(bytes)));
+  // What an earlier attempt has left may be damaged, so a mismatch earns a fresh start.
+  for (int attempts = fs::exists(partial, error) ? 2 : 1; attempts > 0; --attempts) {
+    const bool is_whole = fs::exists(partial, error) && fs::file_size(partial, error) >= bytes;
+    if (const Status got = is_whole ? Status() : get_file(request, partial, bytes); !got)
+      return with_advice(got.error());
+    if (has_checksum(partial, checksum)) {
+      if (::fdatasync(Descriptor::for_writing(partial, 0, 0).number()) == 0)
+        fs::rename(partial, target, error);
+      if (fs::exists(target, error)) return {};
+      return Error{ErrorKind::io,
+                   "cannot store it in " + folder().string() + "; is the disk full?"};
+    }
+    fs::remove(partial, error);
+  }
+  return Error{ErrorKind::corrupt, "the download does not match its checksum; repeat the command"};
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,36 @@
+// One commit of a repository on Hugging Face, and its files in the cache (../README.md, "Models").
+#pragma once
+
+#include <filesystem>
+#include <set>
+#include <string>
+
+#include "common/base/result.hpp"
+
+namespace hyps::cli {
+
+// The folder below which hyps keeps what it downloads and converts.
+std::filesystem::path cache_folder();
+
+class Repository {
+ public:
+  // `name` is OWNER/NAME. It asks the server which commit the revision is, and falls back to the
+  // cached reply without a network. It follows HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE.
+  static Result<Repository> open(const std::string& name, const std::string& revision);
+
+  [[nodiscard]] const std::string& commit() const { return commit_; }
+  [[nodiscard]] const std::string& licence() const { return licence_; }
+  [[nodiscard]] const std::set<std::string>& files() const { return files_; }
+  [[nodiscard]] std::filesystem::path folder() const;
+  // Downloads and verifies the file, unless folder() has it.
+  [[nodiscard]] Status fetch(const std::string& file) const;
+
+ private:
+  Status read_listing(const std::string& json);
+  [[nodiscard]] Status download(const std::string& file) const;
+
+  std::string name_, commit_, licence_;
+  std::set<std::string> files_;
+};
+
+}  // namespace hyps::cli

@@ -1,0 +1,161 @@
+"""`hf:OWNER/NAME`, against a server that replies as Hugging Face does."""
+import hashlib
+import http.server
+import json
+import subprocess
+import sys
+import threading
+import unittest
+from pathlib import Path
+
+import onnx
+from cases import RECORDED, files_of, save
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "recovery"))
+from sites import BIN, SHAPES, STAR, Installation, start  # noqa: E402
+
+VIT = json.loads(RECORDED.read_text())["vit"]
+MAIN, OLDER = "a" * 40, "b" * 40
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def reply(self, status, body=b"", **headers):
+        self.send_response(status)
+        for name, value in (headers | {"Content-Length": len(body)}).items():
+            self.send_header(name.replace("_", "-"), value)
+        self.end_headers()
+        if self.command == "GET":
+            self.wfile.write(body[:self.server.breaks_after if "cdn" in self.path else None])
+
+    def do_HEAD(self):
+        self.do_GET()
+
+    def do_GET(self):
+        hub, parts = self.server, self.path.split("/")[1:]
+        hub.requests.append((self.command, self.path, self.headers["Range"]))
+        if hub.token and self.headers["Authorization"] != f"Bearer {hub.token}":
+            return self.reply(401)
+        if parts[0] == "api":
+            commit = {"main": MAIN, "refs%2Fpr%2F1": OLDER}.get(parts[5])
+            listing = {"sha": commit, "tags": ["license:mit"],
+                       "siblings": [{"rfilename": name} for name in hub.files]}
+            return self.reply(200, json.dumps(listing).encode()) if commit else self.reply(404)
+        if parts[0] == "cdn":
+            content = hub.damage(hub.files["/".join(parts[1:])])
+            begin = int(self.headers.get("Range", "bytes=0-")[6:-1]) if hub.has_ranges else 0
+            span = {"Content_Range": f"bytes {begin}-{len(content) - 1}/{len(content)}"}
+            return self.reply(206, content[begin:], **span) if begin else self.reply(200, content)
+        name = "/".join(parts[4:])
+        content = hub.files[name]
+        if name.endswith(".json"):
+            digest = hashlib.sha1(b"blob %d\0" % len(content) + content).hexdigest()
+            return self.reply(200, content, ETag=f'W/"{digest}"')
+        return self.reply(302, Location=f"/cdn/{name}", X_Linked_Size=len(content),
+                          X_Linked_Etag=f'"{hashlib.sha256(content).hexdigest()}"')
+
+
+class Download(unittest.TestCase):
+    def setUp(self):
+        hub = self.hub = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        hub.files, hub.requests = files_of(VIT), []
+        hub.token, hub.breaks_after, hub.has_ranges, hub.damage = None, None, True, bytes
+        threading.Thread(target=hub.serve_forever, args=(0.05,)).start()
+        self.addCleanup(hub.server_close)
+        self.addCleanup(hub.shutdown)
+        self.site = self.enterContext(Installation())
+        self.site.environment["HF_ENDPOINT"] = f"http://127.0.0.1:{hub.server_port}/"
+
+    def said(self, *words, fails=False, **environment):
+        done = subprocess.run([BIN / "hyps", *words], env=self.site.environment | environment,
+                              cwd=self.site.home, capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode != 0, fails, done)
+        return done.stdout + done.stderr
+
+    def inspect(self, model="hf:me/tiny.v1", **how):
+        return self.said("inspect", model, **how)
+
+    def downloads(self):
+        return [(path, span) for method, path, span in self.hub.requests
+                if method == "GET" and path.startswith("/cdn")]
+
+    def test_it_downloads_once_and_then_needs_no_network(self):
+        self.assertIn("HF_HUB_OFFLINE", self.inspect(fails=True, HF_HUB_OFFLINE="1"))
+        self.assertEqual(self.hub.requests, [])
+        self.assertIn(f"at commit {MAIN}; its licence is mit", self.inspect())
+        self.inspect()
+        self.assertEqual(len(self.downloads()), 1)
+        self.hub.requests.clear()
+        self.inspect(HF_HUB_OFFLINE="1")
+        self.inspect(f"hf:me/tiny.v1@{MAIN}")
+        self.assertEqual(self.hub.requests, [])
+        self.hub.shutdown()
+        self.hub.server_close()
+        self.assertIn("using the cached copy", self.inspect())
+
+    def test_revisions_and_tokens(self):
+        self.hub.token = "secret"
+        self.assertIn("set HF_TOKEN", self.inspect(fails=True))
+        self.assertIn(OLDER, self.inspect("hf:me/tiny@refs/pr/1", HF_TOKEN="secret"))
+        self.assertIn("404", self.inspect("hf:me/tiny@none", fails=True, HF_TOKEN="secret"))
+        for name in "hf:tiny", "hf:me/../tiny", "hf:me/tiny@../x", "hf:":
+            self.assertIn("write hf:OWNER/NAME", self.inspect(name, fails=True))
+
+    def test_a_broken_download_continues(self):
+        for name, self.hub.has_ranges in ("hf:me/first", True), ("hf:me/second", False):
+            self.hub.requests.clear()
+            self.hub.breaks_after = 1000
+            self.assertIn("repeat the command", self.inspect(name, fails=True))
+            self.hub.breaks_after = None
+            self.inspect(name)
+            self.assertEqual(self.downloads()[1][1], "bytes=1000-")
+            self.assertEqual(len(self.downloads()), 2 if self.hub.has_ranges else 3)
+
+    def test_a_damaged_download_is_not_kept(self):
+        self.hub.damage = lambda content: content[:-1] + b"?"
+        self.assertIn("checksum", self.inspect(fails=True))
+        self.assertEqual(list(self.site.home.rglob("model.safetensors*")), [])
+        self.hub.damage = bytes
+        self.inspect()
+
+    def test_shards_cannot_lead_out_of_the_cache(self):
+        self.hub.files = files_of(VIT, shards=2)
+        self.inspect()
+        self.hub.files["model.safetensors.index.json"] = b'{"weight_map": {"a": "../../a"}}'
+        self.hub.files["../../a"] = b"a"
+        self.assertIn("its own folder", self.inspect("hf:me/other", fails=True))
+
+    def test_an_unknown_architecture_is_refused_before_its_weights_are_downloaded(self):
+        self.hub.files = files_of(VIT, architectures=["SwinModel"])
+        self.assertIn("optimum-cli export onnx --model me/tiny.v1", self.inspect(fails=True))
+        self.assertEqual(self.downloads(), [])
+
+    def test_an_onnx_file_is_preferred(self):
+        onnx.save(onnx.load(SHAPES), str(self.site.home / "a.onnx"), save_as_external_data=True,
+                  location="a.data")
+        self.hub.files |= {"onnx/model.onnx": (self.site.home / "a.onnx").read_bytes(),
+                           "onnx/a.data": (self.site.home / "a.data").read_bytes(),
+                           "onnx/other.onnx": SHAPES.read_bytes()}
+        self.inspect()
+        self.inspect("hf:me/tiny.v1/onnx/other.onnx")
+        self.assertEqual([path for path, _ in self.downloads()],
+                         ["/cdn/onnx/model.onnx", "/cdn/onnx/a.data", "/cdn/onnx/other.onnx"])
+
+    def test_it_is_deployed_under_its_name_and_voted_on(self):
+        site = start(self.site, 2)
+        site.service("voter")
+        self.assertNotIn("replaces", self.said("deploy", "hf:me/tiny.v1", "--replicas", "2"))
+        alone = site.json("run", "hf:me/tiny.v1", "--input", STAR)["top"]
+        result, = site.json("infer", "--model", "tiny.v1", STAR)
+        self.assertEqual([one["id"] for one in result["top"]], [one["id"] for one in alone])
+        self.assertAlmostEqual(result["top"][0]["probability"], alone[0]["probability"], 3)
+        self.assertIn("PROBABILITY", site.hyps("infer", "--model", "tiny.v1", STAR))
+        folder = save(files_of(VIT), site.home / "tiny.v1")
+        self.assertIn("replaces the model tiny.v1, which came from hf:me/tiny.v1",
+                      self.said("deploy", folder))
+        self.assertNotIn("replaces", self.said("deploy", folder))
+        (site.home / "setup.yaml").write_text("models:\n  mine:\n    file: hf:me/tiny.v1\n")
+        self.assertIn("deploy the model mine", self.said("apply", "setup.yaml"))
+        self.assertNotIn("the model mine", self.said("apply", "setup.yaml"))

@@ -1,0 +1,117 @@
+"""hyps builds networks from config.json and safetensors, and computes what their libraries do."""
+import json
+import sys
+import unittest
+from pathlib import Path
+
+import numpy as np
+from cases import RECORDED, files_of, safetensors, save, shape_of, tensors_of, values
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "gateway"))
+from installation import ROOT, Installation  # noqa: E402
+
+CASES = json.loads(RECORDED.read_text())
+BAD_INPUT = 4
+
+
+class Networks(unittest.TestCase):
+    def setUp(self):
+        self.site = self.enterContext(Installation())
+
+    def save(self, files):
+        return save(files, self.site.home / f"model{len(list(self.site.home.iterdir()))}")
+
+    def run_case(self, case, folder):
+        np.save(self.site.home / "x.npy", values("input", shape_of(case["input"])))
+        return self.site.json("run", folder, "--input", case["input"], "--input", "x.npy")
+
+    def check(self, case, **how):
+        outputs = self.run_case(case, self.save(files_of(case, **how)))["outputs"]
+        self.assertEqual([one["name"] for one in outputs], list(case["outputs"]))
+        for one in outputs:
+            right = case["outputs"][one["name"]]
+            np.testing.assert_allclose(one["values"], right, rtol=0, atol=1e-4 * np.ptp(right))
+
+    def test_each_architecture_matches_its_library(self):
+        for name, case in CASES.items():
+            with self.subTest(name):
+                self.check(case)
+
+    def test_weights_may_have_16_bits_and_several_files(self):
+        self.check(CASES["vit"], dtype="F16")
+        self.check(CASES["timm-resnet18"], dtype="BF16", shards=3)
+
+    def test_a_changed_folder_is_converted_again(self):
+        case = CASES["vit"]
+        folder = self.save(files_of(case))
+        before = self.run_case(case, folder)["outputs"][0]["values"]
+        tensors = tensors_of(case)
+        tensors["classifier.bias"] += 1
+        (folder / "model.safetensors").write_bytes(safetensors(tensors))
+        after = self.run_case(case, folder)["outputs"][0]["values"]
+        np.testing.assert_allclose(after, np.add(before, 1), atol=1e-5)
+        self.assertEqual(len(list(self.site.home.glob(".cache/hyps/converted/*/*"))), 1)
+
+    def test_what_is_not_implemented_is_refused_by_name(self):
+        vit, extra = CASES["vit"], {"vit.embeddings.register_tokens": np.float32([1])}
+        for files, words in (
+                (files_of(vit, hidden_act="gelu_new"), "'hidden_act: \"gelu_new\"'"),
+                (files_of(vit, pruned_heads={"0": [1]}), "pruned_heads"),
+                (files_of(vit, num_attention_heads=3), "num_attention_heads"),
+                (files_of(vit, num_hidden_layers=3), "lack vit.encoder.layer.2"),
+                (files_of(vit, hidden_size=32), "config.json implies 1x1x32"),
+                (files_of(vit, dtype="I32"), "the type I32"),
+                (files_of(vit, architectures=["SwinModel"]), "a SwinModel. Export it"),
+                (files_of(vit) | {"model.safetensors": safetensors(tensors_of(vit) | extra)},
+                 "register_tokens"),
+                (files_of(vit) | {"model.safetensors": safetensors(tensors_of(vit))[:-1]},
+                 "truncated"),
+                (files_of(CASES["detr"], position_embedding_type="learned"), "learned"),
+                (files_of(CASES["timm-resnet18"], architecture="resnetblur18"), "resnetblur18"),
+                (files_of(CASES["timm-resnet18"], model_args={"act_layer": "gelu"}), "act_layer"),
+                ({"config.json": b"{}", "pytorch_model.bin": b""}, "never loads"),
+                ({"saved_model.pb": b""}, "tf2onnx.convert --saved-model"),
+                ({"model.onnx": b"\x89HDF\r\n\x1a\n"}, "Keras"),
+                ({"model.onnx": b"\x1c\0\0\0TFL3"}, "TensorFlow Lite"),
+                ({"model.onnx": b"PK\3\4 m/data.pkl"}, "PyTorch"),
+                ({"model.onnx": safetensors(extra)}, "safetensors")):
+            with self.subTest(words):
+                self.assertIn(words, self.site.hyps("inspect", self.save(files), code=BAD_INPUT))
+
+    def test_logits_get_probabilities(self):
+        case = CASES["vit"]
+        logits = np.sort(case["outputs"]["logits"])[::-1]
+        for problem, right in ((None, np.exp(logits) / np.exp(logits).sum()),
+                               ("multi_label_classification", 1 / (1 + np.exp(-logits))),
+                               ("regression", [])):
+            top = self.run_case(case, self.save(files_of(case, problem_type=problem)))["top"]
+            np.testing.assert_allclose([one["score"] for one in top], logits, atol=1e-4)
+            np.testing.assert_allclose([one["probability"] for one in top if "probability" in one],
+                                       right, atol=1e-4)
+        softmax = self.site.json("run", ROOT / "models/shapes.onnx", "--input",
+                                 ROOT / "models/images/star.jpg")
+        self.assertNotIn("probability", softmax["top"][0])
+
+    def test_timm_states_its_preprocessing_and_labels(self):
+        folder = self.save(files_of(
+            CASES["timm-resnet34d"], label_names=["a", "b", "c"], label_descriptions={"b": "bee"},
+            pretrained_cfg={"input_size": [3, 64, 64], "crop_pct": 0.9, "mean": [0.5] * 3,
+                            "std": [0.25] * 3, "interpolation": "bicubic"}))
+        found = self.site.json("inspect", folder)
+        self.assertEqual(found["inputs"][0]["shape"], [1, 3, 64, 64])
+        self.assertEqual(found["settings"]["size"],
+                         {"value": "71", "source": "config.json", "guess": False})
+        self.assertEqual(found["settings"]["deviation"]["value"], "[0.25, 0.25, 0.25]")
+        self.assertIn("bilinearly", found["warnings"][0])
+        top = self.site.json("run", folder, "--input", ROOT / "models/images/star.jpg")["top"]
+        self.assertEqual({one["label"] for one in top}, {"a", "bee", "c"})
+
+    def test_the_settings_beside_a_model_apply(self):
+        folder = self.save(files_of(CASES["resnet"]))
+        (folder / "model.yaml").write_text("input: 1x3x32x48\nkeras: caffe\n")
+        found = self.site.json("inspect", folder)
+        self.assertEqual((found["inputs"][0]["shape"], found["warnings"]), ([1, 3, 32, 48], []))
+        self.assertEqual(found["settings"]["mean"], {"value": "[103.939, 116.779, 123.68]",
+                                                     "source": "model.yaml", "guess": False})
+        (folder / "model.yaml").write_text("resize: stretch\n")
+        self.assertIn("still crops away an eighth", self.site.hyps("inspect", folder))
