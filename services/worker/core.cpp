@@ -92,6 +92,7 @@ void Core::on(const Disconnected&) {
 void Core::on(const HubOnline&) {
   hub_reads_palettes_ = false;
   tasks_.drop_streams();
+  for (auto& [key, task] : tasks_.all()) task.predates_hub = true;
   if (!connected_) return;
   say_hello();
   resend_all();
@@ -213,7 +214,8 @@ void Core::start_step(const Step& step) {
          step.task.partition.text + " " + partition->problem);
     return;
   }
-  const bool unanswered = task->streams.empty() || step.epoch > old_epoch;
+  const bool unanswered =
+      std::exchange(task->predates_hub, false) || task->streams.empty() || step.epoch > old_epoch;
   if (outcome == Tasks::Outcome::known && task->state == TaskState::sending && unanswered) {
     send_results(step.task, *task);
   }

@@ -45,6 +45,7 @@ struct Task {
   std::set<std::uint64_t> streams;  // results on their way out
   Milliseconds sent{0};             // when the last of them was out
   int sends = 0;
+  bool predates_hub = false;  // A restarted hub discards its results until it has assigned it.
 
   // What its step says of an input; nullptr: that there is none.
   [[nodiscard]] const protocol::TensorRef* wants(const std::string& tensor) const;

@@ -179,6 +179,9 @@ TEST(WorkerTask, AHubThatComesUpIsToldAndGetsTheResultsAgain) {
   const Effects effects = world.send(HubOnline{});
   EXPECT_EQ(published<protocol::Hello>(effects).size(), 1U);
   EXPECT_EQ(published<TaskDone>(effects).size(), 1U);
+  // Those arrived before it had assigned the task, although they are still being sent.
+  EXPECT_EQ(published<TaskDone>(world.run("v1", {ref("a", "AA")})).size(), 1U);
+  EXPECT_TRUE(published<TaskDone>(world.run("v1", {ref("a", "AA")})).empty());
 }
 
 TEST(WorkerTask, AnInputWithAnotherDigestIsDroppedAndTheRightOneStillTaken) {
