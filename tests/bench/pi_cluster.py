@@ -40,6 +40,7 @@ class PiCluster(contextlib.ExitStack):
         self.callback(output_of, *self.testbed, "down")
         facts = dict(line.split("=") for line in output_of(
             *self.testbed, "up", "--devices", devices, "--rate", rate, "--cpu", cores,
+            "--period-ms", 10 if cores >= 0.1 else 50,
             "--profile", profile, "--card", 30_000_000 if devices > 1 else 10**10).split())
         self.card, self.slowdown = facts["TESTBED_CARD"], float(facts["TESTBED_SLOWDOWN"])
         self.callback(enter_network, self.enter_context(open("/proc/thread-self/ns/net")))
