@@ -55,7 +55,9 @@ class TieredStore final : public Store {
   }
 
   Status write(std::span<const Batch> batches) override {
-    if (std::ranges::any_of(batches, &Batch::sync)) HYPS_CHECK(sync_images());
+    // An image that cannot be synced fails its acceptance in sync(), and must not stop other
+    // writes.
+    if (std::ranges::any_of(batches, &Batch::sync)) (void)sync_images();
     const std::lock_guard lock(write_mutex_);
     Write write{{batches.begin(), batches.end()}};
     for (Batch& batch : write.batches) divert(batch, write);
@@ -70,6 +72,7 @@ class TieredStore final : public Store {
       Result<Blob> value = pointer ? read(*pointer) : main_->get(key);
       if (value && !value->empty()) return value;
       if (!key.starts_with(kCheckpointPrefix) && !is_image(key)) return value;
+      if (!pointer && !value) return value;  // Every tier leaves its key in the main store.
       // A write may be moving or replacing the value.
       const std::lock_guard lock(write_mutex_);
       if (find(key) == pointer) return pointer ? value : main_->get(key);
@@ -225,8 +228,10 @@ class TieredStore final : public Store {
       }
     }
     for (const Pointer& pointer : unused) {
-      if (pointer.tier == Tier::image) images_->release(pointer.id);
       if (pointer.tier == Tier::recent) recent_->erase(pointer.id);
+      if (pointer.tier != Tier::image) continue;
+      images_->release(pointer.id);
+      if (!status) images_->remove({pointer.id});  // Retries would otherwise fill the disk.
     }
     return status;
   }

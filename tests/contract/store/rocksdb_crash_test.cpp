@@ -132,7 +132,10 @@ TEST(StoreChild, DISABLED_WritesPastItsFileSizeLimit) {
   (void)std::signal(SIGXFSZ, SIG_IGN);
   const rlimit limit{1U << 20U, 1U << 20U};
   ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &limit), 0);
-  const Status status = store->write(batch_of(1, 2U << 20U, true));
+  Batch image;
+  image.puts.emplace_back("c/j/@image", Blob::of(std::string(900'000, 'i')));
+  const Status status = store->write(std::vector{image, batch_of(1, 2U << 20U, true)});
+  EXPECT_TRUE(fs::is_empty(fs::path(folder_from_environment()) / "images"));
   ASSERT_FALSE(status.ok());
   EXPECT_EQ(status.error().kind, ErrorKind::io);
   EXPECT_FALSE(store->get("left/1").ok());

@@ -158,6 +158,19 @@ TEST_P(Tiers, AnImageStaysUntilItsDeletionIsSynced) {
   EXPECT_FALSE(fs::exists(path_ / "images/99.image"));
 }
 
+TEST_P(Tiers, AnImageThatCannotBeSyncedStopsNoOtherWrite) {
+  open();
+  put_job();
+  const fs::path file = *fs::directory_iterator(path_ / "images");
+  fs::remove(file);
+  fs::create_symlink(file, file);  // Opening it fails.
+  EXPECT_FALSE(store_->sync());
+  Batch outcome{{}, {kImage}, {}};
+  outcome.sync = true;
+  EXPECT_TRUE(store_->write(outcome));
+  EXPECT_TRUE(store_->sync());
+}
+
 TEST_P(Tiers, AnAgeOfZeroKeepsCheckpointsInTheMainStore) {
   open(Milliseconds(0));
   put_job();
