@@ -39,7 +39,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if hub.token and self.headers["Authorization"] != f"Bearer {hub.token}":
             return self.reply(401)
         if parts[0] == "api":
-            commit = {"main": MAIN, "refs%2Fpr%2F1": OLDER}.get(parts[5])
+            commit = {"main": hub.main, "refs%2Fpr%2F1": OLDER}.get(parts[5])
             listing = {"sha": commit, "tags": ["license:mit"],
                        "siblings": [{"rfilename": name} for name in hub.files]}
             return self.reply(200, json.dumps(listing).encode()) if commit else self.reply(404)
@@ -60,7 +60,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Download(unittest.TestCase):
     def setUp(self):
         hub = self.hub = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        hub.files, hub.requests = files_of(VIT), []
+        hub.files, hub.requests, hub.main = files_of(VIT), [], MAIN
         hub.token, hub.breaks_after, hub.has_ranges, hub.damage = None, None, True, bytes
         threading.Thread(target=hub.serve_forever, args=(0.05,)).start()
         self.addCleanup(hub.server_close)
@@ -112,6 +112,12 @@ class Download(unittest.TestCase):
             self.inspect(name)
             self.assertEqual(self.downloads()[1][1], "bytes=1000-")
             self.assertEqual(len(self.downloads()), 2 if self.hub.has_ranges else 3)
+
+    def test_a_broken_update_leaves_the_offline_copy(self):
+        self.inspect()
+        self.hub.main, self.hub.breaks_after = OLDER, 1000
+        self.inspect(fails=True)
+        self.assertIn(MAIN, self.inspect(HF_HUB_OFFLINE="1"))
 
     def test_a_damaged_download_is_not_kept(self):
         self.hub.damage = lambda content: content[:-1] + b"?"

@@ -1,5 +1,7 @@
 """hyps builds networks from config.json and safetensors, and computes what their libraries do."""
+import fcntl
 import json
+import os
 import sys
 import unittest
 from pathlib import Path
@@ -52,11 +54,23 @@ class Networks(unittest.TestCase):
         np.testing.assert_allclose(after, np.add(before, 1), atol=1e-5)
         self.assertEqual(len(list(self.site.home.glob(".cache/hyps/converted/*/*"))), 1)
 
+    def test_a_conversion_that_is_in_use_stays(self):
+        folder = self.save(files_of(CASES["resnet"]))
+        self.site.hyps("inspect", folder, "--input", "1x3x32x32")
+        used, = self.site.home.glob(".cache/hyps/converted/*/*")
+        descriptor = os.open(used, os.O_RDONLY)
+        self.addCleanup(os.close, descriptor)
+        fcntl.flock(descriptor, fcntl.LOCK_SH)
+        self.site.hyps("inspect", folder, "--input", "1x3x48x48")
+        self.assertTrue((used / "model.onnx").exists())
+
     def test_what_is_not_implemented_is_refused_by_name(self):
         vit, extra = CASES["vit"], {"vit.embeddings.register_tokens": np.float32([1])}
         for files, words in (
                 (files_of(vit, hidden_act="gelu_new"), "'hidden_act: \"gelu_new\"'"),
                 (files_of(vit, pruned_heads={"0": [1]}), "pruned_heads"),
+                (files_of(vit, image_size=[8, 32]) | {"preprocessor_config.json": b'{"size": 16}'},
+                 "image_size"),
                 (files_of(vit, num_attention_heads=3), "num_attention_heads"),
                 (files_of(vit, num_hidden_layers=3), "lack vit.encoder.layer.2"),
                 (files_of(vit, hidden_size=32), "config.json implies 1x1x32"),

@@ -129,12 +129,10 @@ bool is_timm_resnet(const std::string& architecture) {
 
 FeatureMap timm_resnet_body(const Source& s, const std::string& prefix, bool is_dilated) {
   const std::string stem = prefix + "conv1";
-  Map x =
-      add_stem(s, prefix,
-               s.weights.has(stem + ".weight") ? std::vector<Unit>{{stem, prefix + "bn1", 2}}
-                                               : std::vector<Unit>{{stem + ".0", stem + ".1", 2},
-                                                                   {stem + ".3", stem + ".4"},
-                                                                   {stem + ".6", prefix + "bn1"}});
+  const std::vector<Unit> plain{{stem, prefix + "bn1", 2}};
+  const std::vector<Unit> deep{
+      {stem + ".0", stem + ".1", 2}, {stem + ".3", stem + ".4"}, {stem + ".6", prefix + "bn1"}};
+  Map x = add_stem(s, prefix, s.weights.has(stem + ".weight") ? plain : deep);
   for (int stage = 1; stage <= 4; ++stage) {
     const auto name = [&](int block) { return fmt::format("{}layer{}.{}.", prefix, stage, block); };
     const std::int64_t dilation = is_dilated && stage == 4 ? 2 : 1;

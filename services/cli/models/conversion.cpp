@@ -40,6 +40,28 @@ Status write_network(const std::string& config, const std::vector<Blob>& weights
   return {};
 }
 
+Descriptor open_folder(const fs::path& folder) {
+  return Descriptor(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
+}
+
+// A command reads its conversion several times, so it holds a shared lock until it ends.
+bool hold(const fs::path& file) {
+  static std::vector<Descriptor> held;
+  Descriptor folder = open_folder(file.parent_path());
+  std::error_code error;
+  if (::flock(folder.number(), LOCK_SH) != 0 || !fs::exists(file, error)) return false;
+  held.push_back(std::move(folder));
+  return true;
+}
+
+void remove_unused_conversions(const fs::path& place) {
+  std::error_code error, ignored;
+  for (fs::directory_iterator at(place, error), end; !error && at != end; at.increment(error)) {
+    const Descriptor folder = open_folder(at->path());
+    if (::flock(folder.number(), LOCK_EX | LOCK_NB) == 0) fs::remove_all(at->path(), ignored);
+  }
+}
+
 }  // namespace
 
 Error with_export_advice(Error error, const std::string& origin) {
@@ -87,23 +109,22 @@ Result<fs::path> convert(const fs::path& folder, const cnn::Shape& input) {
   const fs::path place =
       cache_folder() / "converted" / digest_of(fs::canonical(folder, error).native()).hex();
   const fs::path file = place / stamp / "model.onnx";
-  if (fs::exists(file, error)) return file;
+  if (hold(file)) return file;
   fs::create_directories(place, error);
   const Descriptor lock = Descriptor::for_writing(place.string() + ".lock", O_CREAT, 0666);
   if (::flock(lock.number(), LOCK_EX) != 0) {
     return Error{ErrorKind::io,
                  "cannot write to " + place.string() + "; set XDG_CACHE_HOME to a writable folder"};
   }
-  if (fs::exists(file, error)) return file;
-  // Each folder keeps only its latest conversion.
-  fs::remove_all(place, error);
+  if (hold(file)) return file;
+  remove_unused_conversions(place);
   const fs::path partial = place / "partial";
   fs::create_directories(partial, error);
   const Status written = write_network(config, weights, input, partial / "model.onnx");
   if (written) fs::rename(partial, file.parent_path(), error);
-  if (written && !error) return file;
+  if (written && !error && hold(file)) return file;
   const Error failure = written ? Error{ErrorKind::io, error.message()} : written.error();
-  fs::remove_all(place, error);
+  fs::remove_all(partial, error);
   return with_export_advice(failure, folder);
 }
 

@@ -148,9 +148,14 @@ Result<Repository> Repository::open(const std::string& name, const std::string& 
   repository.files_.clear();
   HYPS_CHECK(repository.read_listing(*listing));
   HYPS_CHECK(create_cache(cached.parent_path()));
-  for (const fs::path& file : {cached, cached.parent_path() / repository.commit_})
-    HYPS_CHECK(write_file(file, *listing));
+  HYPS_CHECK(write_file(cached.parent_path() / repository.commit_, *listing));
+  repository.listing_ = *listing;
+  repository.listing_file_ = cached;
   return repository;
+}
+
+Status Repository::keep_for_offline_use() const {
+  return listing_.empty() ? Status() : write_file(listing_file_, listing_);
 }
 
 Status Repository::fetch(const std::string& file) const {

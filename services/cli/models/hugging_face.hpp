@@ -24,6 +24,8 @@ class Repository {
   [[nodiscard]] std::filesystem::path folder() const;
   // Downloads and verifies the file, unless folder() has it.
   [[nodiscard]] Status fetch(const std::string& file) const;
+  // Makes the revision name this commit in the cache. Call it once all files have been fetched.
+  [[nodiscard]] Status keep_for_offline_use() const;
 
  private:
   Status read_listing(const std::string& json);
@@ -31,6 +33,8 @@ class Repository {
 
   std::string name_, commit_, licence_;
   std::set<std::string> files_;
+  std::string listing_;  // It is empty if it came from the cache.
+  std::filesystem::path listing_file_;
 };
 
 }  // namespace hyps::cli

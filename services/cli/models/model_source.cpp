@@ -127,6 +127,7 @@ Result<ModelSource> find_in_repository(const std::string& reference) {
     }
   }
   HYPS_CHECK(file.empty() ? fetch_safetensors(repository, name) : fetch_export(repository, file));
+  HYPS_CHECK(repository.keep_for_offline_use());
   return source_in(repository.folder(), file, name.substr(name.find('/') + 1));
 }
 

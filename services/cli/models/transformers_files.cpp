@@ -166,6 +166,7 @@ void read_timm_config(const json& config, TransformersFiles& files) {
   const json& usual = config.at("pretrained_cfg");
   files.model_type = "timm";
   files.processor_file = kConfigFile;
+  files.channels = usual.at("input_size").at(0).get<int>();
   files.height = usual.at("input_size").at(1).get<int>();
   files.width = usual.at("input_size").at(2).get<int>();
   if (std::min(files.height, files.width) < 1) throw std::out_of_range("a size is not positive");
@@ -189,6 +190,7 @@ void read_config(const json& config, TransformersFiles& files) {
   if (config.contains("pretrained_cfg")) return read_timm_config(config, files);
   if (!config.contains("model_type")) return;  // Many programs have a file of this name.
   files.model_type = config.at("model_type");
+  if (config.value("num_channels", json()) == 1) files.channels = 1;
   files.major_version = std::strtol(config.value("transformers_version", "").c_str(), nullptr, 10);
   const auto architectures = config.value("architectures", json());
   if (!architectures.empty())
@@ -219,7 +221,7 @@ int nesting_of(std::string_view text) {
 
 std::optional<cnn::Shape> TransformersFiles::shape_of(const cnn::Value& open) const {
   if (height <= 0 || width <= 0 || open.shape.size() != 4) return std::nullopt;
-  return cnn::Shape{1, 3, height, width};
+  return cnn::Shape{1, channels, height, width};
 }
 
 TransformersFiles::Keys TransformersFiles::geometry_for(const cnn::Shape& input) const {

@@ -22,6 +22,7 @@ struct TransformersFiles {
   Keys values;
   Keys task;
   std::string labels;  // One per line.
+  std::int64_t channels = 3;
   std::int64_t height = 0;
   std::int64_t width = 0;
   std::int64_t side = 0;  // Before the crop, or 0 if there is none.

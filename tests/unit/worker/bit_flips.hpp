@@ -30,11 +30,13 @@ inline int count_harmful_flips(engine::Executable& executable, const cnn::Tensor
   const auto has_changed = [&] {
     return std::ranges::any_of(weights, &engine::LoadedWeights::has_changed);
   };
+  const std::uint64_t bits = 8 * bytes_of(weights);
+  if (bits == 0) return 0;
   Random random(1);
   int harmful = 0;
   for (int i = 0; i < flips; ++i) {
     EXPECT_FALSE(has_changed());
-    const std::uint64_t bit = random.below(8 * bytes_of(weights));
+    const std::uint64_t bit = random.below(bits);
     flip_bit(weights, bit);
     EXPECT_TRUE(has_changed()) << "bit " << bit;
     harmful += output() != right ? 1 : 0;
