@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from publisher import IMAGES
-from sites import BIN, ROOT, SHAPES, Installation, eventually, save_street, start
+from sites import BIN, ROOT, SHAPES, Installation, eventually, save_street, start, status
 
 PHOTOS, KILLS = (10_000, 10) if os.environ.get("HYPS_LONG") else (900, 2)
 
@@ -57,6 +57,38 @@ class Folder(unittest.TestCase):
         rows = csv.DictReader(file.read_text().splitlines())
         self.assertEqual(sorted((row["image"], row["state"]) for row in rows),
                          [(f"photos/{i:05}.jpg", "done") for i in range(300)])
+
+    def test_a_repeated_command_takes_over_the_jobs_of_a_killed_one(self):
+        site = self.start(10)
+        site.kill("w1")
+        command = [BIN / "hyps", "infer", "photos", "--save", "all.csv"]
+        site.spawn("infer", *command)
+        eventually(lambda: len(site.json("get", "jobs")["jobs"]) == 10)
+        site.kill("infer")
+        site.hyps("cancel", site.json("get", "jobs")["jobs"][0]["job"])
+        site.spawn("infer", *command)
+        eventually(lambda: len(site.json("get", "jobs")["jobs"]) == 11)
+        site.restart("w1")
+        self.assertEqual(site.processes["infer"].wait(60), 0, site.log("infer"))
+        self.assertEqual(status(site)["jobs_done"], 10)
+
+    def test_ctrl_c_cancels_the_jobs_of_a_run_that_saves_nothing(self):
+        site = self.start(10)
+        site.kill("w1")
+        with subprocess.Popen([BIN / "hyps", "infer", self.photos], env=site.environment,
+                              preexec_fn=lambda: signal.signal(2, signal.SIG_DFL)) as command:
+            eventually(lambda: len(site.json("get", "jobs")["jobs"]) == 10)
+            command.send_signal(signal.SIGINT)
+        eventually(lambda: status(site)["jobs_waiting"] + status(site)["jobs_running"] == 0)
+
+    def test_hidden_and_system_folders_are_left_out(self):
+        site = self.start(1)
+        for name in "@eaDir", ".cache", "old", "new":
+            (self.photos / name).mkdir()
+            (self.photos / name / "a.jpg").write_bytes(IMAGES[0][0])
+        results = site.json("infer", "photos", "-r", "--exclude", "ol?", "--include", ".cache")
+        self.assertEqual([one["image"] for one in results],
+                         ["photos/.cache/a.jpg", "photos/00000.jpg", "photos/new/a.jpg"])
 
     def test_ctrl_c_leaves_one_ordered_array(self):
         site = self.start(500)

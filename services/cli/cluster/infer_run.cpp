@@ -24,8 +24,10 @@ namespace {
 // Whether sending the file again would end the same way. Other outcomes are not saved, so that
 // the next run retries them.
 bool is_final(const reply::Outcome& outcome, const Frames::Frame& frame) {
-  std::error_code unknown;  // A file that is missing may be on a disk that returns.
-  if (!frame.data) return std::filesystem::exists(frame.name, unknown);
+  std::error_code unknown;  // A file that cannot be read may be on a disk that returns.
+  if (!frame.data)
+    return frame.data.error().kind == ErrorKind::invalid &&
+           std::filesystem::is_regular_file(frame.name, unknown);
   return outcome.is_done() || outcome.is_failure_of_image();
 }
 
@@ -49,7 +51,7 @@ class Inference {
  private:
   // Returns the files to send. Mistakes in the arguments need no cluster to be found.
   Result<Texts> prepare() {
-    FolderSearch search{options_.recursive};
+    FolderSearch search{options_.recursive, {}, options_.excluded, options_.included};
     if (!options_.save.empty()) {
       HYPS_CHECK(connect());
       HYPS_CHECK(open_file());
@@ -109,10 +111,16 @@ class Inference {
 
   Status send_all() {
     const DeferredSignal signal;
-    Interview interview(*client_, options_.manner,
-                        {std::bind_front(&Inference::wants, this),
-                         std::bind_front(&Inference::take, this), [this] { return tick(); }});
+    Interview::Listener listener{std::bind_front(&Inference::wants, this),
+                                 std::bind_front(&Inference::take, this),
+                                 [this] { return tick(); }};
+    if (saved_)
+      listener.job_for = [this](const Frames::Frame& frame) {
+        return saved_->job_for(frame.name, *frame.data);
+      };
+    Interview& interview = interview_.emplace(*client_, options_.manner, std::move(listener));
     Status status = interview.run(*frames_, options_.timeout_s);
+    if (!saved_ && DeferredSignal::has_arrived()) interview.cancel();
     if (status && !interview.is_complete() && !DeferredSignal::has_arrived()) {
       const std::string& name = options_.manner.model;
       const auto model = reply::ask<reply::ModelDetails>(*client_, name, Milliseconds(2000));
@@ -196,6 +204,7 @@ class Inference {
     printed_at_ = now;
     progress_.clear();
     printer_.flush();
+    if (saved_) explain_silence();
     if (!cli_.json() || ::isatty(STDOUT_FILENO) == 0)
       progress_.note(summary_.progress(saved_ ? saved_->earlier() : 0,
                                        frames_->expected_count() - unwanted_, now));
@@ -205,6 +214,17 @@ class Inference {
       return invalid("the model was replaced, so the last seconds of " + options_.save +
                      " may be from the new one; choose another file");
     return saved_->sync();
+  }
+
+  void explain_silence() {
+    constexpr Milliseconds kWorthTelling{15'000};
+    const bool is_away = interview_->silence() > kWorthTelling &&
+                         (!client_->wait_for_broker(Milliseconds(0)) || !client_->is_hub_online());
+    if (is_away == std::exchange(is_cluster_away_, is_away)) return;
+    fmt::print(stderr, "{}\n",
+               is_away ? fmt::format("the broker or the hub is unreachable; waiting for up to {} s",
+                                     options_.timeout_s)
+                       : "the cluster is back");
   }
 
   void print_summary(bool is_complete) {
@@ -228,6 +248,8 @@ class Inference {
   InferRun options_;
   std::unique_ptr<Client> client_;
   std::optional<Frames> frames_;
+  std::optional<Interview> interview_;
+  bool is_cluster_away_ = false;
   int code_ = kOk;
 
   ResultPrinter printer_{cli_.json(), options_.top};

@@ -9,10 +9,11 @@ namespace hyps::cli {
 struct InferRun {
   std::vector<std::string> images;
   Interview::Manner manner;
-  int timeout_s = 60;
+  int timeout_s = -1;  // By default, it depends on `save`.
   double fps = 0;
   int top = 0;  // 0 is one class, or ten detections.
   bool recursive = false;
+  std::vector<std::string> excluded, included;
   std::string draw;  // A folder. This and the following paths may be empty.
   std::string save;
   std::string coco;

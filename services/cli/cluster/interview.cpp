@@ -27,11 +27,11 @@ bool is_refused_for_room(const nlohmann::json& json) {
 }  // namespace
 
 Status Interview::run(Frames& frames, int timeout_s) {
-  auto deadline = Clock::now() + std::chrono::seconds(timeout_s);
+  progress_at_ = Clock::now();
   // A restart of the broker or the hub may lose the images that are on their way.
   const auto count_restarts = [this] { return client_.connections() + client_.record_changes(); };
   int restarts = count_restarts();
-  while (Clock::now() < deadline && !DeferredSignal::has_arrived()) {
+  while (silence() < std::chrono::seconds(timeout_s) && !DeferredSignal::has_arrived()) {
     const bool was_idle = open_.empty() && !next_;
     for (std::size_t room = room_now(); room > 0 && !has_read_all_; --room) {
       if (bytes_open() >= kBytesInFlight) break;
@@ -40,17 +40,28 @@ Status Interview::run(Frames& frames, int timeout_s) {
     }
     HYPS_CHECK(listener_.tick());
     if (is_complete()) break;
-    if (was_idle) deadline = Clock::now() + std::chrono::seconds(timeout_s);
+    if (was_idle) progress_at_ = Clock::now();
     if (open_.empty() && !next_) continue;
     const auto answer = client_.next_message(Milliseconds(1000));
     HYPS_TRY(const bool is_new, answer ? take(*answer) : false);
-    if (is_new) deadline = Clock::now() + std::chrono::seconds(timeout_s);
+    if (is_new) progress_at_ = Clock::now();
     HYPS_CHECK(client_.check_access(ModelName(manner_.model)));
     const int before = std::exchange(restarts, count_restarts());
     if (restarts != before || (!answer && ++silent_s_ % kRepeatS == 0))
       HYPS_CHECK(ask_again(restarts != before));
   }
   return {};
+}
+
+Milliseconds Interview::silence() const {
+  return std::chrono::duration_cast<Milliseconds>(Clock::now() - progress_at_);
+}
+
+void Interview::cancel() {
+  for (const auto& [job, question] : open_) {
+    const auto reply = client_.request(protocol::Cancel{0, JobId(job), {}}, Milliseconds(1000));
+    if (!reply && reply.error().kind != ErrorKind::not_found) return;
+  }
 }
 
 Status Interview::give_up(const Frames& frames, const std::string& error) {
@@ -92,7 +103,9 @@ Result<bool> Interview::ask(Frames& frames) {
           {{"state", protocol::JobState::not_sent}, {"error", frame->data.error().message}}));
       return true;
     }
-    next_ = Question{asked_++, random_name(), std::move(*frame)};
+    const bool is_named = static_cast<bool>(listener_.job_for);
+    std::string job = is_named ? listener_.job_for(*frame) : random_name();
+    next_ = Question{asked_++, std::move(job), std::move(*frame), is_named};
   }
   HYPS_TRY(const bool is_on_its_way, publish(*next_));
   if (!is_on_its_way) return false;
@@ -135,6 +148,14 @@ Result<bool> Interview::take(const bus::Message& message) {
   if (!json.is_object() || question == open_.end()) return false;
   // It stays open, so that fewer images are in flight, until ask_again() sends it.
   if (manner_.waits_for_room && is_refused_for_room(json)) return false;
+  // The hub would repeat a stored failure for good, so the image gets one try as a new job.
+  if (question->second.may_be_earlier && reply::state_in(json) != protocol::JobState::done) {
+    auto entry = open_.extract(question);
+    entry.key() = entry.mapped().job = random_name();
+    entry.mapped().may_be_earlier = false;
+    HYPS_CHECK(publish(open_.insert(std::move(entry)).position->second));
+    return false;
+  }
   HYPS_CHECK(listener_.take(question->second.position, question->second.frame, std::move(json)));
   open_.erase(question);
   return true;

@@ -1,6 +1,7 @@
 // Asks a cluster about many pictures, and hears the answers.
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -24,6 +25,8 @@ class Interview {
     // Results come in any order. Positions count the wanted frames.
     std::function<Status(std::size_t position, const Frames::Frame&, nlohmann::json)> take;
     std::function<Status()> tick;  // It is called at least once a second.
+    // If it is set, it names the jobs, so that a repeated command takes over those of this one.
+    std::function<std::string(const Frames::Frame&)> job_for = {};
   };
 
   struct Manner {
@@ -42,6 +45,9 @@ class Interview {
   // Runs until all frames have a result, none has come for so long, or a signal asks it to stop.
   Status run(Frames& frames, int timeout_s);
   [[nodiscard]] bool is_complete() const { return has_read_all_ && open_.empty(); }
+  [[nodiscard]] Milliseconds silence() const;  // Since the latest result, or the start.
+  // Cancels the open jobs, as far as the hub replies and this client may.
+  void cancel();
   // Gives the state "unanswered" to the frames that remain.
   Status give_up(const Frames& frames, const std::string& error);
 
@@ -50,6 +56,7 @@ class Interview {
     std::size_t position;
     std::string job;
     Frames::Frame frame;
+    bool may_be_earlier = false;  // An earlier command may have sent this job.
   };
 
   [[nodiscard]] std::size_t room_now() const;
@@ -69,6 +76,7 @@ class Interview {
   std::size_t asked_ = 0;
   bool has_read_all_ = false;
   int silent_s_ = 0;
+  std::chrono::steady_clock::time_point progress_at_;
 };
 
 }  // namespace hyps::cli

@@ -33,6 +33,7 @@ Result<int> run(const Cli& cli, InferOptions options) {
   camera.confirm = options.confirm;
   HYPS_CHECK(fill(camera, options.regions));
   if (options.tracks) options.events = camera;
+  if (options.timeout_s < 0) options.timeout_s = options.save.empty() ? 60 : 3600;
   options.manner.waits_for_room = !options.save.empty();
   return infer(cli, options);
 }
@@ -50,6 +51,13 @@ void add_infer(Cli& cli) {
       .required();
   verb.option("--model", &options->manner.model, "Model to use; required if several are deployed");
   verb.flag("-r,--recursive", &options->recursive, "Also read the folders' subfolders");
+  verb.option(
+          "--exclude", &options->excluded,
+          "Leave out the files and subfolders with this name; it may be a pattern such as '*.png'")
+      .one_at_a_time();
+  verb.option("--include", &options->included,
+              "Also read the hidden or system folders with this name or pattern")
+      .one_at_a_time();
   verb.option("--save", &options->save,
               "Write the results to this .jsonl or .csv file. Repeating the command continues "
               "where it stopped");
@@ -99,8 +107,8 @@ void add_infer(Cli& cli) {
       "Keep the raw outputs and all checkpoints, for `hyps get output` and `hyps get checkpoints`");
   verb.option("--source", &options->manner.source,
               "Name of the source, such as `door`; it is included in the results");
-  verb.option("--timeout", &options->timeout_s, "Give up after this many seconds without a result")
-      .show_default();
+  verb.option("--timeout", &options->timeout_s,
+              "Give up after this many seconds without a result [60, or 3600 with --save]");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

@@ -1,6 +1,7 @@
 #include "services/cli/models/pictures.hpp"
 
 #include <fmt/format.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 #include <array>
@@ -37,6 +38,21 @@ bool is_meant(const fs::path& file) {
   return image::looks_like_image(Blob::copy_of(std::string_view(head.data(), head.size())));
 }
 
+// Systems keep thumbnails and deleted photos in these.
+bool is_system_folder(const std::string& name) {
+  static const std::set<std::string> kNames{"@eadir",
+                                            "#recycle",
+                                            "#snapshot",
+                                            "@recycle",
+                                            "@recently-snapshot",
+                                            "$recycle.bin",
+                                            "recycler",
+                                            "system volume information",
+                                            "__macosx",
+                                            "lost+found"};
+  return name.starts_with('.') || kNames.contains(lower_case(name));
+}
+
 class FolderWalk {
  public:
   FolderWalk(const FolderSearch& search, std::vector<std::string>& found)
@@ -53,6 +69,9 @@ class FolderWalk {
     const std::string left_out =
         fmt::format("{} subfolder{} left out; `hyps infer --recursive` reads subfolders",
                     subfolders_.size(), subfolders_.size() == 1 ? " was" : "s were");
+    if (hidden_.count() > 0)
+      fmt::print(stderr, "{}: these hidden and system folders are left out; see --include\n{}",
+                 printable(folder), hidden_.lines());
     if (std::ssize(found_) == before && !has_done_files_) {
       return Error{ErrorKind::not_found, folder + ": the folder contains no images" +
                                              (subfolders_.empty() ? "" : ", and " + left_out)};
@@ -72,7 +91,15 @@ class FolderWalk {
          entry.increment(error)) {
       std::error_code unknown;
       const std::string& path = entry->path().native();
-      if (entry->is_directory(unknown)) {
+      const std::string name = entry->path().filename();
+      const auto matches = [&](const std::string& pattern) {
+        return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+      };
+      if (std::ranges::any_of(search_.excluded, matches)) continue;
+      if (entry->is_directory(unknown) && is_system_folder(name) &&
+          std::ranges::none_of(search_.included, matches)) {
+        if (search_.is_recursive) hidden_.add(path);
+      } else if (entry->is_directory(unknown)) {
         subfolders_.emplace(entry->is_symlink(unknown), path);
       } else if (search_.is_done && search_.is_done(path)) {
         has_done_files_ = true;
@@ -90,7 +117,7 @@ class FolderWalk {
   // Links come last, so that a folder with several names has the same one in every run.
   std::set<std::pair<bool, std::string>> subfolders_;
   std::set<std::string> visited_;
-  SomeNames skipped_;
+  SomeNames skipped_, hidden_;
   bool has_done_files_ = false;
 };
 

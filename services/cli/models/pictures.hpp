@@ -14,6 +14,9 @@ struct FolderSearch {
   bool is_recursive = false;
   // A file for which this is true is left out without being opened.
   std::function<bool(const std::string&)> is_done = {};
+  // Shell patterns for names: of files and folders to leave out, and of system folders to read.
+  std::vector<std::string> excluded = {};
+  std::vector<std::string> included = {};
 };
 
 // Each picture and tensor that is meant, by path. Of a folder those in it, by name; what else is

@@ -3,22 +3,24 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <charconv>
 #include <fstream>
 
 #include "common/base/digest.hpp"
+#include "common/base/json.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/output/findings.hpp"
+#include "services/cli/output/saved_records.hpp"
 
 namespace hyps::cli {
 namespace {
 
-constexpr std::string_view kCsvHeader =
-    "key,state,image,label,score,objects,labels,findings,error\n";
+constexpr std::string_view kCsvHeader = "key,state,image,label,score,objects,labels,findings,error";
 constexpr std::size_t kKeyDigits = 16;
 
 // A spreadsheet would run a cell that begins like a formula.
@@ -65,8 +67,7 @@ Result<ResultFile> ResultFile::open(const std::string& path, const std::string& 
   saved.is_csv_ = is_csv(path);
   saved.working_folder_ = std::filesystem::current_path();
   saved.folder_ = (saved.working_folder_ / path).lexically_normal().parent_path();
-  saved.prefix_ =
-      (saved.is_csv_ ? "" : R"({"key":")") + digest_of(settings).hex().substr(0, 8) + "-";
+  saved.prefix_ = digest_of(settings).hex().substr(0, 8) + "-";
   saved.file_ = Descriptor::for_writing(path, O_CREAT | O_APPEND | O_NONBLOCK, 0666);
   if (saved.file_.number() < 0) return saved.system_error();
   if (!std::filesystem::is_regular_file(path)) return invalid(path + " is not a regular file");
@@ -74,10 +75,23 @@ Result<ResultFile> ResultFile::open(const std::string& path, const std::string& 
     if (errno != EWOULDBLOCK) return saved.system_error();
     return invalid("another command is writing " + path + "; wait for it, or choose another file");
   }
-  HYPS_TRY(const std::int64_t bytes, saved.read_records());
-  if (::ftruncate(saved.file_.number(), bytes) != 0) return saved.system_error();
-  if (saved.is_csv_ && bytes == 0) HYPS_CHECK(saved.write(kCsvHeader));
+  try {
+    HYPS_CHECK(saved.read_records());
+  } catch (const std::ios_base::failure&) {
+    return saved.system_error();
+  }
+  // A new file of the same name starts afresh, even if it gets the same inode.
+  struct statx facts {};
+  (void)::statx(saved.file_.number(), "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &facts);
+  saved.identity_ = fmt::format("{}{} {} {}.{}", saved.prefix_, saved.folder_.string(),
+                                facts.stx_ino, facts.stx_btime.tv_sec, facts.stx_btime.tv_nsec);
   return saved;
+}
+
+std::string ResultFile::job_for(const std::string& image, const Blob& data) const {
+  return digest_of(fmt::format("{} {} {}", identity_, key_of(image), checksum_of(data.bytes())))
+      .hex()
+      .substr(0, kKeyDigits);
 }
 
 // The photos and the file can move together, and the command can run in any folder.
@@ -87,48 +101,82 @@ std::uint64_t ResultFile::key_of(const std::string& image) const {
       .low;
 }
 
-bool ResultFile::take_record(std::string_view record) {
-  if (!record.starts_with(prefix_) || record.size() < prefix_.size() + kKeyDigits ||
-      record.find('\0') != std::string::npos || !(is_csv_ || record.ends_with("}\n")))
-    return false;
-  record.remove_prefix(prefix_.size());
-  std::uint64_t key = 0;
-  const char* end = record.data() + kKeyDigits;
-  if (std::from_chars(record.data(), end, key, 16).ptr != end) return false;
-  keys_.insert(key);
-  ++earlier_;
-  if (!record.substr(kKeyDigits).starts_with(is_csv_ ? ",done," : R"(","state":"done")"))
-    ++earlier_failures_;
-  return true;
+Status ResultFile::check_header(const std::string& record) const {
+  const std::vector<std::string> columns = cells_of(kCsvHeader);
+  if (cells_of(record) == columns) return {};
+  for (const auto& [separator, name] : {std::pair(';', "semicolons"), {'\t', "tabs"}}) {
+    if (cells_of(record, separator) == columns)
+      return invalid(
+          fmt::format("{} separates its cells with {}; save it with commas", path_, name));
+  }
+  return invalid(fmt::format(
+      "{} does not have the columns {}; restore them, or choose another file", path_, kCsvHeader));
 }
 
-Result<std::int64_t> ResultFile::read_records() {
-  const auto refusal = [this] {
-    return invalid(
-        earlier_ > 0
-            ? fmt::format("{} is damaged after {} results; repair or delete the next line", path_,
-                          earlier_)
-            : path_ +
-                  " is from another model, other options or another program; choose another file");
-  };
-  std::ifstream in(path_);
-  if (!in) return system_error();
-  std::int64_t bytes = 0;
-  std::string record;
-  for (std::string line; std::getline(in, line);) {
-    if (!record.empty() && line.starts_with(prefix_)) return refusal();
-    record += line;
-    if (in.eof()) break;
-    record += '\n';
-    if (is_csv_ && std::ranges::count(record, '"') % 2 == 1) continue;  // A cell has a line break.
-    if (!(is_csv_ && bytes == 0 ? record == kCsvHeader : take_record(record))) return refusal();
-    bytes += std::ssize(record);
-    record.clear();
+Status ResultFile::take_record(const std::string& record) {
+  std::vector<std::string> cells;  // The key and the state come first.
+  const std::string begin = R"({"key":")" + prefix_;
+  if (is_csv_) {
+    cells = cells_of(record);
+  } else if (record.starts_with(begin) && record.ends_with('}') &&
+             record.find(R"(","state":"done",)") == begin.size() + kKeyDigits) {
+    cells = {record.substr(begin.size() - prefix_.size(), prefix_.size() + kKeyDigits), "done"};
+  } else if (const Json json = parse_json_or_discard(record);
+             json.contains("key") && json["key"].is_string() && json.contains("state")) {
+    cells = {json["key"].get<std::string>(), json["state"] == "done" ? "done" : "failed"};
   }
-  if (in.bad()) return system_error();
-  const std::string_view first = is_csv_ ? kCsvHeader : prefix_;
-  if (bytes == 0 && !first.starts_with(record) && !record.starts_with(first)) return refusal();
-  return bytes;
+  std::uint64_t key = 0;
+  const bool has_key =
+      cells.size() >= 2 && cells[0].size() == prefix_.size() + kKeyDigits &&
+      record.find('\0') == std::string::npos &&
+      std::from_chars(&cells[0][prefix_.size()], &cells[0][cells[0].size()], key, 16).ptr ==
+          &cells[0][cells[0].size()];
+  if (!has_key && earlier_ == 0 && !is_csv_)
+    return invalid(path_ + " is from another program; choose another file");
+  if (!has_key)
+    return invalid(fmt::format("{} is damaged after {} results; repair or delete the next line",
+                               path_, earlier_));
+  if (!cells[0].starts_with(prefix_))
+    return invalid(path_ + " is from another model or other options; choose another file");
+  keys_.insert(key);
+  ++earlier_;
+  if (cells[1] != "done") ++earlier_failures_;
+  return {};
+}
+
+// Whether a last record without a line break is the beginning of one that this command writes.
+// A power cut can also leave zeros in its place.
+bool ResultFile::is_torn(const std::string& record) const {
+  const std::string text = record.substr(0, record.find('\0'));
+  const std::string begin = is_csv_ ? prefix_ : R"({"key":")" + prefix_;
+  if (!text.starts_with(begin)) return begin.starts_with(text);
+  if (!is_csv_) return parse_json_or_discard(record).is_discarded();
+  // An unclosed quote may have swallowed whole rows.
+  const bool has_rows =
+      text.find('\n' + prefix_) != text.npos || text.find('\r' + prefix_) != text.npos;
+  return !has_rows && (text != record || cells_of(record).size() < cells_of(kCsvHeader).size());
+}
+
+Status ResultFile::read_records() {
+  std::ifstream in(path_, std::ios::binary);
+  if (!in) return system_error();
+  RecordReader reader(in, is_csv_);
+  bool needs_header = is_csv_;
+  bool needs_line_break = false;
+  for (std::string record; reader.next(record);) {
+    if (record.starts_with("\xff\xfe") || record.starts_with("\xfe\xff"))
+      return invalid(path_ + " is encoded in UTF-16; save it in UTF-8");
+    if (!reader.is_terminated() &&
+        (needs_header ? kCsvHeader.starts_with(record) : is_torn(record))) {
+      if (::ftruncate(file_.number(), reader.record_begin()) != 0) return system_error();
+      break;
+    }
+    HYPS_CHECK(std::exchange(needs_header, false) ? check_header(record) : take_record(record));
+    needs_line_break = !reader.is_terminated();
+  }
+  line_break_ = reader.line_break();
+  return write(std::string(needs_header ? kCsvHeader : "") +
+               (needs_header || needs_line_break ? line_break_ : ""));
 }
 
 Status ResultFile::append(Json result, const reply::Outcome& outcome) {
@@ -137,12 +185,14 @@ Status ResultFile::append(Json result, const reply::Outcome& outcome) {
   const bool is_done = outcome.is_done();
   const char* state = is_done ? "done" : "failed";
   if (is_csv_) {
-    return write(fmt::format("{},{},{},{},{}\n", key, state, text_cell(image),
-                             is_done ? finding_cells(result) : ",,,,", text_cell(outcome.error)));
+    return write(fmt::format("{},{},{},{},{}{}", key, state, text_cell(image),
+                             is_done ? finding_cells(result) : ",,,,", text_cell(outcome.error),
+                             line_break_));
   }
   result.erase("state");
   result["image"] = printable(image, "\t\r\n");
-  return write(fmt::format(R"({}","state":"{}",{})", key, state, dump(result).substr(1)) + "\n");
+  return write(fmt::format(R"({{"key":"{}","state":"{}",{})", key, state, dump(result).substr(1)) +
+               line_break_);
 }
 
 Status ResultFile::write(std::string_view text) const {

@@ -26,20 +26,26 @@ class ResultFile {
   // REQUIRES: the result has its "image".
   Status append(Json result, const reply::Outcome& outcome);
   [[nodiscard]] Status sync() const;
+  // Every command that continues this file gives the same job ID to the same image.
+  [[nodiscard]] std::string job_for(const std::string& image, const Blob& data) const;
 
   [[nodiscard]] std::size_t earlier() const { return earlier_; }
   [[nodiscard]] std::size_t earlier_failures() const { return earlier_failures_; }
 
  private:
   [[nodiscard]] std::uint64_t key_of(const std::string& image) const;
-  [[nodiscard]] bool take_record(std::string_view record);
-  Result<std::int64_t> read_records();  // Returns the bytes of the whole ones.
+  [[nodiscard]] Status check_header(const std::string& record) const;
+  [[nodiscard]] Status take_record(const std::string& record);
+  [[nodiscard]] bool is_torn(const std::string& record) const;
+  Status read_records();
   [[nodiscard]] Status write(std::string_view text) const;
   [[nodiscard]] Error system_error() const;
 
   std::string path_;
   std::filesystem::path folder_, working_folder_;
-  std::string prefix_;  // Every record begins with it.
+  std::string prefix_;  // Every key begins with it.
+  std::string line_break_ = "\n";
+  std::string identity_;
   bool is_csv_ = false;
   Descriptor file_;
   std::unordered_set<std::uint64_t> keys_;

@@ -37,5 +37,57 @@ TEST(ResultFile, AFileThatIsCutAtAnyByteIsCompletedExactly) {
   }
 }
 
+std::string replaced(std::string text, const std::string& old, const std::string& with) {
+  for (std::size_t at = 0; (at = text.find(old, at)) != text.npos; at += with.size())
+    text.replace(at, old.size(), with);
+  return text;
+}
+
+class SavedForms : public testing::Test {
+ protected:
+  // Adds the images that the file lacks, and returns its text or the error.
+  std::string complete(const char* name, const std::string& text, const Texts& images) {
+    const std::string path = folder_.path() / name;
+    std::ofstream(path) << text;
+    auto file = ResultFile::open(path, "settings");
+    for (const std::string& image : file ? images : Texts())
+      EXPECT_TRUE(!file->claim(image) ||
+                  file->append({{"image", image}}, {.state = protocol::JobState::done}));
+    const std::string after(read_file(path, 1U << 20U)->text());
+    EXPECT_TRUE(after.starts_with(text)) << "Rows were dropped from " << text;
+    return file ? after : file.error().message;
+  }
+
+  const TemporaryFolder folder_;
+};
+
+TEST_F(SavedForms, EveryOrdinaryOneResumesWithItsOwnLineBreak) {
+  for (const char* name : {"r.csv", "r.jsonl"}) {
+    const std::string two = complete(name, "", {"a", "b"});
+    const std::string row = complete(name, two, {"a", "b", "c"}).substr(two.size());
+    const auto added = [&](const std::string& form) {
+      return complete(name, form, {"a", "b", "c"}).substr(form.size());
+    };
+    for (const char* end : {"\r\n", "\r"})
+      EXPECT_EQ(added(replaced(two, "\n", end)), replaced(row, "\n", end));
+    EXPECT_EQ(added("\xef\xbb\xbf" + two), row);
+    EXPECT_EQ(added(replaced(two, "\n", "\n\n")), row);
+    EXPECT_EQ(added(two.substr(0, two.size() - 1)), "\n" + row);
+    EXPECT_EQ(added(replaced(two, R"({"key":)", R"({"first": 1, "key": )")), row);
+    if (ResultFile::is_csv(name)) {
+      EXPECT_EQ(added(replaced(replaced(two, ",done,", R"(,"done",)"), "key,", R"("key",)")), row);
+    }
+  }
+}
+
+TEST_F(SavedForms, AnAmbiguousOneIsRefusedWithItsCause) {
+  const std::string whole = complete("r.csv", "", {"a"});
+  for (const auto& [form, cause] : {std::pair(replaced(whole, ",", ";"), "semicolons"),
+                                    {replaced(whole, ",", "\t"), "tabs"},
+                                    {replaced(whole, "key,state", "state,key"), "columns"},
+                                    {"\xff\xfe" + whole, "UTF-16"}})
+    EXPECT_NE(complete("r.csv", form, {"b"}).find(cause), std::string::npos) << cause;
+}
+
 }  // namespace
 }  // namespace hyps::cli
