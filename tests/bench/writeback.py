@@ -10,6 +10,8 @@ EXPIRY_S, PERIOD_S = 30, 5  # These are the defaults of Linux.
 # Linux also writes dirty pages if they exceed these shares of the memory that is left for files.
 # It does so at its next period for the first share, and at once for the second.
 BACKGROUND_SHARE, URGENT_SHARE = 0.10, 0.15
+
+
 @dataclass
 class File:
     dirty_since: float
