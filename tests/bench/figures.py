@@ -7,6 +7,7 @@ docs/write.py does the same, and its --check fails if a page or a plot is out of
 """
 import json
 import re
+import statistics
 from collections.abc import Callable
 from pathlib import Path
 
@@ -473,18 +474,47 @@ def profile():
 
 def split():
     found = {name: cells for name, cells in script_rows("split").items() if " MB, " in name}
-    alone = float(found["DETR on 6 x 160 MB, stream"][3])
+
+    def alone(name):
+        return statistics.median(float(cells[3]) for other, cells in found.items()
+                                 if other.split()[0] == name.split()[0])
+
+    def rate(name):
+        return alone(name) * float(found[name][0]) if name in found else 0
 
     def rates(load):
-        return [alone * float(cells[0]) if (cells := found.get(f"DETR on {count} x 160 MB, {load}"))
-                else 0 for count in (2, 4, 6)]
+        return [rate(f"DETR on {count} x 160 MB, {load}") for count in (2, 4, 6)]
+
+    def whole(cell):
+        return cell if cell == "–" else f"{float(cell):.0f} s"
 
     return (bars("split", "DETR on emulated Pi 5s", "devices", "images/s", "1246",
-                 {"without voting": [alone, *rates("stream")],
+                 {"without voting": [alone("DETR"), *rates("stream")],
                   "three replicas": [0, *rates("three replicas")]})
-            + table(["", "Speedup", "Images/s", "Predicted", "MB written per image"],
-                    ([name, cells[0], cells[2], *cells[4:]] for name, cells in found.items()))
+            + table(["", "Speedup", "Images/s", "Predicted", "Time to the plan"],
+                    ([name, cells[0], f"{rate(name):.2f}", cells[4], whole(cells[7])]
+                     for name, cells in found.items()))
             + sources("split"))
+
+
+def wear():
+    _, _, *body = ([name, *cells[1:5], f"{cells[5]} MB"]
+                   for name, cells in script_rows("wear").items())
+    return (table(["", "MB of an image", "MB written per image", "Predicted", "In the status",
+                   "The hub's memory"], body) + sources("wear"))
+
+
+def resume():
+    _, _, *body = ([name, *(f"{float(cell):.1f} s" for cell in cells)]
+                   for name, cells in script_rows("resume").items())
+    return table(["The hub is killed", "The job resumes", "It restarts"], body) + sources("resume")
+
+
+def changing():
+    row = only("changing", ".*, while the faster device is loaded")
+    return (f"During the load, an image takes {median(row)} with the plan that follows it, and "
+            f"{median(row, 'b')} with a fixed plan "
+            f"({plot_link('over time', 'changing', 'changing')}).\n" + sources("bench_changing"))
 
 
 def folder():
@@ -512,7 +542,8 @@ def bursts():
 BLOCKS = {block.__name__: block for block in (
     headline, cameras, events, footage, live, recheck, recheck_delay, regions, estimates, accuracy,
     recovery, memory, footprint, hybrid, tile_speedups, tiles, tile_baseline, end_edge, cuts,
-    profile, ncnn, accelerators, camera_memory, split, folder, power_cuts, bursts)}
+    profile, ncnn, accelerators, camera_memory, split, folder, power_cuts, bursts, wear, resume,
+    changing)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
