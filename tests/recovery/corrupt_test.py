@@ -110,7 +110,7 @@ class Nested(unittest.TestCase):
         lower.service("manager", parent_host="127.0.0.1", parent_port=upper.port,
                       parent_id="east", parent_zone="safe")
         eventually(lambda: status(upper)["workers_online"] == 3)
-        upper.hyps("deploy", SHAPES, "--replicas", "3")
+        upper.hyps("deploy", SHAPES, "--replicas", "3", "--replica-mode", "all")
         [right] = upper.json("infer", "--model", "shapes", STAR)
         self.assertEqual(status(upper)["workers_quarantined"], [])
         for worker in "w1", "w2":

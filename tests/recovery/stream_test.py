@@ -14,11 +14,11 @@ IN_FLIGHT = 20
 
 
 class Stream(unittest.TestCase):
-    def deploy(self, workers, memory, *options):
+    def deploy(self, workers, memory, *options, network="resnet18"):
         site = self.site = start(self.enterContext(Installation()), workers, memory,
                                  data_folder="store")
         site.service("voter")
-        site.hyps("make-model", "resnet18", "-o", "net.onnx")
+        site.hyps("make-model", network, "-o", "net.onnx")
         self.right = site.json("run", "net.onnx", "--input", STAR)["top"]
         site.hyps("deploy", "net.onnx", *options)
         self.results = site.subscribe("hyps/net/output")
@@ -89,8 +89,9 @@ class Stream(unittest.TestCase):
             self.assertNotEqual(site.processes["old"].wait(60), 0)
             self.assertIn("compressed-since-hyps-0.6.0", site.log("old"))
 
-    def test_a_voted_model_gets_copies_and_each_image_three_votes(self):
-        self.deploy(5, "128M", "--replicas", "3")
+    def test_a_voted_model_gets_copies_and_each_image_a_quorum(self):
+        # With a smaller network, the hub would limit the stream, and copies would gain nothing.
+        self.deploy(5, "256M", "--replicas", "3", network="resnet50")
         self.publish(IN_FLIGHT)
         self.stream_until(lambda: len(self.holders()["v01"]) == 5)
 

@@ -46,7 +46,8 @@ class Mixed : public ShapesCluster {
   }
 
   void ask_all(const std::vector<std::string>& lying) {
-    deploy({"--replicas", "3", "--memory", "6M"});
+    // A quorum would leave out the very worker that differs from the others.
+    deploy({"--replicas", "3", "--replica-mode", "all", "--memory", "6M"});
     for (const Picture& picture : pictures_) client_.ask("shapes", picture.file, picture.bytes);
     ASSERT_TRUE(client_.wait_answered(60'000)) << cluster_.log("hub");
     for (const Picture& picture : pictures_) EXPECT_EQ(label_of(picture.file), picture.label);
