@@ -126,6 +126,7 @@ void Inbox::take_input(const InputTopic& to, Message message) {
   input.name = message.property("name");
   input.durability = message.property("durability");
   input.outputs = message.property("outputs");
+  input.begins_stream = message.property("load") == "stream";
   input.payload = std::move(message.payload);
   input.response_topic = std::move(message.response_topic);
   input.correlation = std::move(message.correlation);

@@ -57,6 +57,7 @@ struct UserInput {  // an image, on its model's topic or in a client's chunks
   bool is_retained = false;     // It was published with the retain flag.
   bool is_discoverable = true;  // See protocol::SubmitWithOptions.
   bool has_waited = false;      // The broker kept it while the hub was away.
+  bool begins_stream = false;   // Many more will follow.
 };
 struct HistoryRequest {  // docs/API.md, "Missed results"
   ModelName model;

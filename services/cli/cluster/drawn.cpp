@@ -4,11 +4,13 @@
 
 #include <cmath>
 #include <filesystem>
+#include <set>
 
 #include "common/base/file.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/payload.hpp"
 #include "services/cli/cluster/outputs.hpp"
+#include "services/cli/models/pictures.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/output_files.hpp"
 
@@ -63,6 +65,14 @@ void add_marks(const ImageResult& result, std::vector<drawing::Mark>& marks) {
   }
 }
 
+// It stays below the folder of the copies, and "a.png" and "a.jpg" remain distinct.
+std::filesystem::path mirrored_path(const std::filesystem::path& picture) {
+  std::filesystem::path path;
+  for (const auto& part : picture.lexically_normal().relative_path())
+    path /= part == ".." ? "_" : part;
+  return path.extension() == ".jpg" ? path : path += ".jpg";
+}
+
 }  // namespace
 
 std::vector<drawing::Mark> marks_of(const ImageResult& result) {
@@ -86,15 +96,29 @@ Result<std::string> drawn(const Blob& picture, const ImageResult& result,
 }
 
 std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
-                                     const std::string& folder) {
-  std::vector<std::string> stems;
-  stems.reserve(pictures.size());
+                                     const std::string& folder,
+                                     const std::function<bool(const std::string&)>& is_new) {
+  const auto flat_name = [&](const std::string& picture) {
+    const std::string stem =
+        picture == "-" ? "stdin" : std::filesystem::path(picture).stem().string();
+    return std::filesystem::path(folder) / (file_names({stem})[0] + ".jpg");
+  };
+  std::map<std::string, int> uses;
+  for (const std::string& picture : pictures) ++uses[flat_name(picture)];
+  std::set<std::string> taken;
+  std::vector<std::string> names;
   for (const std::string& picture : pictures) {
-    stems.push_back(picture == "-" ? "stdin" : std::filesystem::path(picture).stem().string());
-  }
-  std::vector<std::string> names = file_names(stems);
-  for (std::string& name : names) {
-    name = (std::filesystem::path(folder) / name.append(".jpg")).string();
+    std::filesystem::path name = flat_name(picture);
+    const std::filesystem::path mirrored = folder / mirrored_path(picture);
+    std::error_code unknown;
+    if (uses[name] > 1 || (is_new && is_new(picture) && std::filesystem::exists(name, unknown)) ||
+        std::filesystem::exists(mirrored, unknown))
+      name = mirrored;
+    const std::string stem = name.replace_extension();
+    std::string unique = stem + ".jpg";
+    for (int number = 2; !taken.insert(unique).second; ++number)
+      unique = fmt::format("{}_{}.jpg", stem, number);
+    names.push_back(std::move(unique));
   }
   return names;
 }
@@ -103,7 +127,7 @@ Status write_drawn(const Blob& picture, const ImageResult& result, const std::st
   HYPS_TRY(const std::string jpeg, drawn(image::without_base64(picture), result));
   const auto folder = std::filesystem::path(file).parent_path();
   if (!folder.empty()) HYPS_CHECK(make_folder(folder));
-  return write_file(file, jpeg);
+  return write_file(file, marked_as_drawn(jpeg));
 }
 
 }  // namespace hyps::cli

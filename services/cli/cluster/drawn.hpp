@@ -1,6 +1,7 @@
 // Pictures with what was found drawn in (--draw).
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,9 +19,11 @@ std::vector<drawing::Mark> marks_of(const ImageResult& result);
 Result<std::string> drawn(const Blob& picture, const ImageResult& result,
                           const std::vector<drawing::Mark>& more = {});
 
-// A .jpg for each of these files, which may share a name, in this folder.
+// A .jpg in this folder for each of these files. Where names would collide, the copy gets the
+// file's whole path. A file that `is_new` also collides with the copies that exist.
 std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
-                                     const std::string& folder);
+                                     const std::string& folder,
+                                     const std::function<bool(const std::string&)>& is_new = {});
 
 // Writes it; creates the folder.
 Status write_drawn(const Blob& picture, const ImageResult& result, const std::string& file);

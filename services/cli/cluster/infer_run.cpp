@@ -51,15 +51,17 @@ class Inference {
  private:
   // Returns the files to send. Mistakes in the arguments need no cluster to be found.
   Result<Texts> prepare() {
-    FolderSearch search{options_.recursive, {}, options_.excluded, options_.included};
+    FolderSearch search{
+        options_.recursive, {}, options_.excluded, options_.included, options_.draw};
     if (!options_.save.empty()) {
       HYPS_CHECK(connect());
       HYPS_CHECK(open_file());
       // The names of drawn images depend on the whole list.
       if (options_.draw.empty())
-        search.is_done = [this](const std::string& path) { return saved_->contains(path); };
+        search.is_done = [this](const std::string& path) { return saved_->is_current(path); };
     }
     HYPS_TRY(Texts files, pictures_of(options_.images, search));
+    if (saved_) warn_of_moved(files);
     if (!options_.coco.empty())
       HYPS_CHECK(check_outputs({options_.coco}, {options_.save, options_.annotations}));
     if (options_.events) {
@@ -67,12 +69,24 @@ class Inference {
                  std::chrono::seconds(options_.timeout_s)};
       HYPS_CHECK(events_->check());
     } else if (!options_.draw.empty()) {
-      drawn_ = drawn_names(files, options_.draw);
+      drawn_ = drawn_names(files, options_.draw, [this](const std::string& image) {
+        return saved_ && !saved_->has_row(image);
+      });
       HYPS_CHECK(check_outputs(drawn_, files));
       inputs_ = files;
     }
     if (!client_) HYPS_CHECK(connect());
     return files;
+  }
+
+  void warn_of_moved(const Texts& files) {
+    for (const std::string& file : files) saved_->is_current(file);
+    if (const std::size_t moved = saved_->count_moved(files); moved > 0)
+      fmt::print(
+          stderr,
+          "warning: {} may already have {} of these photos under other paths, and they will get "
+          "second rows. If you have renamed or moved their folder, press Ctrl-C and undo that.\n",
+          options_.save, moved);
   }
 
   Status connect() {
@@ -102,7 +116,6 @@ class Inference {
   Status open_file() {
     HYPS_TRY(settings_, ask_settings(reply::kTimeout));
     HYPS_TRY(saved_, ResultFile::open(options_.save, settings_));
-    if (saved_->earlier_failures() > 0) code_ = kBadResult;
     if (saved_->earlier() == 0) return {};
     fmt::print(stderr, "{} already has {} results, of which {} are failures\n", options_.save,
                saved_->earlier(), saved_->earlier_failures());
@@ -134,13 +147,17 @@ class Inference {
     for (const auto& [position, result] : early_) printer_.add(result.first, result.second);
     if (prints() && (status || printed_ + early_.size() > 0)) printer_.finish();
     print_summary(interview.is_complete());
-    return status && saved_ ? saved_->sync() : status;
+    if (!status || !saved_) return status;
+    if (saved_->earlier_failures() > 0 && code_ == kOk) code_ = kBadResult;
+    HYPS_CHECK(saved_->sync());
+    // A rewritten file names its jobs differently, so none may be left to take over.
+    return interview.is_complete() ? saved_->drop_replaced_rows() : Status();
   }
 
   [[nodiscard]] bool prints() const { return !events_ && (!saved_ || cli_.json()); }
 
-  bool wants(const std::string& name) {
-    if (!saved_ || saved_->claim(name)) return true;
+  bool wants(const Frames::Frame& frame) {
+    if (!saved_ || saved_->claim(frame.name, frame.data ? *frame.data : Blob())) return true;
     ++unwanted_;
     return false;
   }
@@ -240,6 +257,8 @@ class Inference {
                  "{}: the video is damaged; some frames may be missing or have wrong results\n",
                  printable(video));
     }
+    if (saved_ && saved_->replaced() > 0)
+      fmt::print(stderr, "{} had changed, and got a new row\n", saved_->replaced());
     if (saved_ && (!is_complete || unsaved_ > 0))
       fmt::print(stderr, "{} is incomplete. Repeat the command to continue.\n", options_.save);
   }

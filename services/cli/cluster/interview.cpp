@@ -73,7 +73,8 @@ Status Interview::give_up(const Frames& frames, const std::string& error) {
   }
   if (next_) HYPS_CHECK(listener_.take(next_->position, next_->frame, outcome));
   for (const std::string& file : frames.unread()) {
-    if (listener_.wants(file)) HYPS_CHECK(listener_.take(asked_++, {file, 0, 0, Blob()}, outcome));
+    const Frames::Frame frame{file, 0, 0, Blob()};
+    if (listener_.wants(frame)) HYPS_CHECK(listener_.take(asked_++, frame, outcome));
   }
   return {};
 }
@@ -96,13 +97,14 @@ Result<bool> Interview::ask(Frames& frames) {
     auto frame = frames.next();
     has_read_all_ = !frame;
     if (has_read_all_) return false;
-    if (!listener_.wants(frame->name)) return true;
+    if (!listener_.wants(*frame)) return true;
     if (!frame->data) {
       HYPS_CHECK(listener_.take(
           asked_++, *frame,
           {{"state", protocol::JobState::not_sent}, {"error", frame->data.error().message}}));
       return true;
     }
+    is_stream_ = frames.expected_count() > kInFlight && manner_.batch != 1;
     const bool is_named = static_cast<bool>(listener_.job_for);
     std::string job = is_named ? listener_.job_for(*frame) : random_name();
     next_ = Question{asked_++, std::move(job), std::move(*frame), is_named};
@@ -132,6 +134,7 @@ Result<bool> Interview::publish(const Question& question) {
   Client::Properties properties;
   if (!manner_.durability.empty()) properties.emplace_back("durability", manner_.durability);
   if (manner_.keep_outputs) properties.emplace_back("outputs", "keep");
+  if (is_stream_ && question.position == 0) properties.emplace_back("load", "stream");
   return client_.submit({JobId(question.job),
                          ModelName(manner_.model),
                          manner_.source,

@@ -21,7 +21,7 @@ class Interview {
   static constexpr std::size_t kInFlight = 64;
 
   struct Listener {
-    std::function<bool(const std::string& name)> wants;
+    std::function<bool(const Frames::Frame&)> wants;
     // Results come in any order. Positions count the wanted frames.
     std::function<Status(std::size_t position, const Frames::Frame&, nlohmann::json)> take;
     std::function<Status()> tick;  // It is called at least once a second.
@@ -75,6 +75,7 @@ class Interview {
   std::map<std::string, Question> open_;  // by job
   std::size_t asked_ = 0;
   bool has_read_all_ = false;
+  bool is_stream_ = false;
   int silent_s_ = 0;
   std::chrono::steady_clock::time_point progress_at_;
 };

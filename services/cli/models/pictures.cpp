@@ -28,14 +28,24 @@ constexpr std::size_t kMaxBytes = 16U << 20U;
 constexpr const char* kStandardInput = "-";
 constexpr const char* kFramePrefix = "stdin#";
 
-bool is_meant(const fs::path& file) {
-  if (file.filename().string().starts_with("._")) return false;  // Metadata from macOS.
+constexpr std::string_view kDrawnComment{
+    "\xff\xfe\0\x13"
+    "annotated by hyps",
+    21};
+
+enum class Content : std::uint8_t { input, drawn_copy, other };
+
+Content content_of(const fs::path& file) {
+  if (file.filename().string().starts_with("._")) return Content::other;  // Metadata from macOS.
   const std::string ending = lower_case(file.extension().string());
-  if (ending == ".npy" || ending == ".npz" || ending == ".pb") return true;
+  if (ending == ".npy" || ending == ".npz" || ending == ".pb") return Content::input;
   std::array<char, 256> head{};
   std::ifstream stream(file);
-  if (!stream || stream.read(head.data(), head.size()).bad()) return true;  // It gets an error.
-  return image::looks_like_image(Blob::copy_of(std::string_view(head.data(), head.size())));
+  if (!stream || stream.read(head.data(), head.size()).bad())
+    return Content::input;  // It gets an error.
+  const std::string_view begin(head.data(), head.size());
+  if (begin.find(kDrawnComment) != std::string_view::npos) return Content::drawn_copy;
+  return image::looks_like_image(Blob::copy_of(begin)) ? Content::input : Content::other;
 }
 
 // Systems keep thumbnails and deleted photos in these.
@@ -64,6 +74,13 @@ class FolderWalk {
     while (search_.is_recursive && !subfolders_.empty()) {
       const std::string next = subfolders_.extract(subfolders_.begin()).value().second;
       if (!read(next)) found_.push_back(next);  // It gets a row with its error.
+    }
+    // A folder of nothing but annotated copies was named on purpose.
+    if (std::ssize(found_) == before && !has_done_files_) {
+      found_.insert(found_.end(), drawn_.begin(), drawn_.end());
+    } else if (!drawn_.empty()) {
+      fmt::print(stderr, "{}: the annotated copies of --draw are left out ({})\n",
+                 printable(folder), drawn_.size());
     }
     std::sort(found_.begin() + before, found_.end());
     const std::string left_out =
@@ -100,16 +117,20 @@ class FolderWalk {
           std::ranges::none_of(search_.included, matches)) {
         if (search_.is_recursive) hidden_.add(path);
       } else if (entry->is_directory(unknown)) {
-        subfolders_.emplace(entry->is_symlink(unknown), path);
+        if (!fs::equivalent(path, search_.output_folder, unknown))
+          subfolders_.emplace(entry->is_symlink(unknown), path);
       } else if (search_.is_done && search_.is_done(path)) {
         has_done_files_ = true;
-      } else if (entry->is_regular_file(unknown) && is_meant(entry->path())) {
-        found_.push_back(path);
       } else {
-        skipped_.add(path);
+        add_file(path, entry->is_regular_file(unknown) ? content_of(path) : Content::other);
       }
     }
     return error ? Error{ErrorKind::io, folder + ": " + error.message()} : Status();
+  }
+
+  void add_file(const std::string& path, Content content) {
+    if (content == Content::other) return skipped_.add(path);
+    (content == Content::input ? found_ : drawn_).push_back(path);
   }
 
   const FolderSearch& search_;
@@ -117,6 +138,7 @@ class FolderWalk {
   // Links come last, so that a folder with several names has the same one in every run.
   std::set<std::pair<bool, std::string>> subfolders_;
   std::set<std::string> visited_;
+  std::vector<std::string> drawn_;
   SomeNames skipped_, hidden_;
   bool has_done_files_ = false;
 };
@@ -162,6 +184,12 @@ Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& pat
     }
   }
   return all;
+}
+
+std::string marked_as_drawn(std::string jpeg) {
+  constexpr std::size_t kJfifHeaderBytes = 20;  // It must stay first.
+  const bool is_jfif = jpeg.size() > kJfifHeaderBytes && jpeg.compare(6, 4, "JFIF") == 0;
+  return jpeg.insert(is_jfif ? kJfifHeaderBytes : 2, kDrawnComment);
 }
 
 Result<Blob> read_picture(const std::string& path) {

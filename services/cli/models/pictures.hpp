@@ -17,7 +17,11 @@ struct FolderSearch {
   // Shell patterns for names: of files and folders to leave out, and of system folders to read.
   std::vector<std::string> excluded = {};
   std::vector<std::string> included = {};
+  std::string output_folder = {};  // It is left out if it is a subfolder.
 };
+
+// Adds a comment, by which a search through a folder tells the JPEG from a photo.
+std::string marked_as_drawn(std::string jpeg);
 
 // Each picture and tensor that is meant, by path. Of a folder those in it, by name; what else is
 // there is left out, and told. "-" stands for standard input; several JPEGs there become

@@ -5,29 +5,98 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <set>
 
 #include "common/api/replies/replies.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/types/codec.hpp"
+#include "services/cli/output/saved_records.hpp"
 #include "services/cli/output/some_names.hpp"
 
 namespace hyps::cli {
 namespace {
 
-// It is null if the data set lacks the image.
-Json coco_image_id(const CocoIds& ids, const std::string& path) {
-  if (ids.images.empty()) {
-    const std::string stem = std::filesystem::path(path).stem();
-    std::int64_t number = 0;
-    const auto [end, error] = std::from_chars(stem.data(), stem.data() + stem.size(), number);
-    return error == std::errc() && *end == '\0' ? Json(number) : Json(stem);
+// Labelling tools write either kind of slash.
+Texts components_from_name(std::string path) {
+  std::ranges::replace(path, '\\', '/');
+  Texts parts = split(path, '/');
+  std::erase_if(parts, [](const std::string& part) { return part.empty() || part == "."; });
+  std::ranges::reverse(parts);
+  if (parts.empty()) parts.emplace_back();
+  return parts;
+}
+
+// Gives each photo an ID that no other has. The more of their folders two paths share, the better
+// they match.
+class ImageIds {
+ public:
+  explicit ImageIds(const CocoIds& ids) : ids_(ids) {}
+
+  void add(const std::string& path) {
+    const auto [id, depth] = best_match(path);
+    Rivals& rivals = rivals_[id];
+    if (depth > rivals.depth) rivals = {depth, 0};
+    if (depth == rivals.depth) ++rivals.count;
   }
-  std::size_t at = 0;
-  do {
-    if (const auto found = ids.images.find(path.substr(at)); found != ids.images.end())
-      return found->second;
-    at = path.find('/', at) + 1;
-  } while (at > 0);
+
+  // REQUIRES: all photos have been added. The ID is null if the photo must be left out.
+  Json id_of(const std::string& path) {
+    const auto [id, depth] = best_match(path);
+    const Rivals& rivals = rivals_[id];
+    if (depth == 0 || depth < rivals.depth) {
+      unknown_.add(path);
+      return {};
+    }
+    if (!id.is_null() && rivals.count == 1) return id;
+    clashes_.add(path);
+    return ids_.images.empty() ? Json(path) : Json();
+  }
+
+  SomeNames& unknown() { return unknown_; }
+  [[nodiscard]] const SomeNames& clashes() const { return clashes_; }
+
+ private:
+  struct Rivals {
+    std::ptrdiff_t depth = 0;
+    int count = 0;
+  };
+
+  // The ID is null if several images of the data set match equally well, or none does.
+  [[nodiscard]] std::pair<Json, std::ptrdiff_t> best_match(const std::string& path) const {
+    if (ids_.images.empty()) {
+      const std::string stem = std::filesystem::path(path).stem();
+      std::int64_t number = 0;
+      const auto [end, error] = std::from_chars(stem.data(), stem.data() + stem.size(), number);
+      return {error == std::errc() && *end == '\0' ? Json(number) : Json(stem), 1};
+    }
+    const Texts parts = components_from_name(path);
+    std::pair<Json, std::ptrdiff_t> best{Json(), 0};
+    for (auto [at, end] = ids_.images.equal_range(parts[0]); at != end; ++at) {
+      const auto& [other, id] = at->second;
+      const std::ptrdiff_t shared = std::ranges::mismatch(parts, other).in1 - parts.begin();
+      // A path that is matched as a whole beats one that goes on differently.
+      const std::ptrdiff_t depth = 2 * shared + (shared == std::ssize(other) ? 1 : 0);
+      if (depth >= best.second) best = {depth > best.second ? id : Json(), depth};
+    }
+    if (best.first.is_null()) best.second = std::min<std::ptrdiff_t>(best.second, 1);
+    return best;
+  }
+
+  const CocoIds& ids_;
+  std::map<Json, Rivals> rivals_;
+  SomeNames unknown_, clashes_;
+};
+
+// Calls `take` with each result that is done.
+Status for_each_saved(const std::string& results, const std::function<Status(const Json&)>& take) {
+  std::ifstream in(results);
+  RecordReader reader(in, /*is_csv=*/false);
+  for (std::string line; reader.next(line);) {
+    const Json json = parse_json_or_discard(line);
+    if (!json.is_object())
+      return invalid(results + " has a damaged line; delete it, and repeat the command");
+    if (reply::state_in(json) == protocol::JobState::done) HYPS_CHECK(take(json));
+  }
   return {};
 }
 
@@ -57,7 +126,10 @@ Result<CocoIds> CocoIds::read(const std::string& annotations) try {
         if (depth == 1 && event == Json::parse_event_t::key) is_wanted = key != "annotations";
         return is_wanted || depth == 0;
       });
-  for (const Json& one : all.at("images")) ids.images[one.at("file_name")] = one.at("id");
+  for (const Json& one : all.at("images")) {
+    const Texts path = components_from_name(one.at("file_name"));
+    ids.images.emplace(path[0], Image{path, one.at("id")});
+  }
   for (const Json& one : all.at("categories"))
     ids.categories[lower_case(one.at("name").get<std::string>())] = one.at("id");
   return ids;
@@ -66,22 +138,21 @@ Result<CocoIds> CocoIds::read(const std::string& annotations) try {
 }
 
 Status write_coco(const std::string& results, const CocoIds& ids, const std::string& path) {
-  std::ifstream in(results);
+  ImageIds images(ids);
+  HYPS_CHECK(for_each_saved(results, [&](const Json& json) {
+    images.add(text_in(json, "image"));
+    return Status();
+  }));
   std::ofstream out(path);
-  SomeNames unknown;
+  SomeNames& unknown = images.unknown();
   std::set<std::string> unknown_labels;
   const char* separator = "\n";
   out << '[';
-  for (std::string line; std::getline(in, line);) {
-    const Json json = parse_json_or_discard(line);
-    if (!json.is_object())
-      return invalid(results + " has a damaged line; delete it, and repeat the command");
-    if (reply::state_in(json) != protocol::JobState::done) continue;
+  HYPS_CHECK(for_each_saved(results, [&](const Json& json) -> Status {
     HYPS_TRY(const ImageResult result, read_result(json));
     if (!result.is(ImageResult::Kind::boxes)) return invalid("--coco needs a detector");
-    const Json image = coco_image_id(ids, text_in(json, "image"));
-    if (image.is_null()) unknown.add(text_in(json, "image"));
-    if (image.is_null()) continue;
+    const Json image = images.id_of(text_in(json, "image"));
+    if (image.is_null()) return {};
     for (const Detection& found : result.detections) {
       const auto category = ids.categories.find(lower_case(found.name()));
       if (ids.categories.empty() || category != ids.categories.end()) {
@@ -92,10 +163,15 @@ Status write_coco(const std::string& results, const CocoIds& ids, const std::str
         unknown.add("the label " + found.name());
       }
     }
-  }
+    return {};
+  }));
   if (!(out << "\n]\n").flush()) return Error{ErrorKind::io, "cannot write " + path};
   if (unknown.count() > 0)
     fmt::print(stderr, "{} omits what the annotations lack:\n{}", path, unknown.lines());
+  if (images.clashes().count() > 0)
+    fmt::print(stderr, "The names of these photos are ambiguous, so {} {}:\n{}", path,
+               ids.images.empty() ? "has their paths as IDs" : "omits them",
+               images.clashes().lines());
   if (ids.categories.empty())
     fmt::print(stderr,
                "The categories in {} are the model's class numbers. For a data set's IDs, add "

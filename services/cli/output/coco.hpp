@@ -11,8 +11,12 @@ namespace hyps::cli {
 struct CocoIds {
   static Result<CocoIds> read(const std::string& annotations);  // The path may be empty.
 
-  std::map<std::string, Json> images;      // By file name, which may include folders.
-  std::map<std::string, Json> categories;  // By name, in lower case.
+  struct Image {
+    std::vector<std::string> path;  // Its components, beginning with the file's name.
+    Json id;
+  };
+  std::multimap<std::string, Image> images;  // By the file's name.
+  std::map<std::string, Json> categories;    // By name, in lower case.
 };
 
 // Writes the boxes of a JSON Lines file, and names on standard error what the data set lacks.

@@ -8,6 +8,7 @@
 
 #include <charconv>
 #include <fstream>
+#include <unordered_set>
 
 #include "common/base/digest.hpp"
 #include "common/base/json.hpp"
@@ -53,6 +54,18 @@ std::string finding_cells(const Json& outcome) {
                      text_cell(labels), text_cell(dump(outcome.value(findings, Json::array()))));
 }
 
+// Reads exactly kKeyDigits hexadecimal digits.
+std::optional<std::uint64_t> parse_key_part(std::string_view text) {
+  std::uint64_t number = 0;
+  const char* end = text.data() + text.size();
+  if (text.size() != kKeyDigits || std::from_chars(text.data(), end, number, 16).ptr != end)
+    return {};
+  return number;
+}
+
+// It is never 0.
+std::uint32_t short_digest(std::uint64_t digest) { return static_cast<std::uint32_t>(digest) | 1U; }
+
 }  // namespace
 
 bool ResultFile::is_csv(const std::string& path) { return lower_case(path).ends_with(".csv"); }
@@ -75,14 +88,17 @@ Result<ResultFile> ResultFile::open(const std::string& path, const std::string& 
     if (errno != EWOULDBLOCK) return saved.system_error();
     return invalid("another command is writing " + path + "; wait for it, or choose another file");
   }
+  struct statx facts {};
+  (void)::statx(saved.file_.number(), "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME | STATX_NLINK,
+                &facts);
+  if ((facts.stx_mask & STATX_NLINK) != 0 && facts.stx_nlink == 0)
+    return invalid("another command has just rewritten " + path + "; repeat this one");
   try {
     HYPS_CHECK(saved.read_records());
   } catch (const std::ios_base::failure&) {
     return saved.system_error();
   }
   // A new file of the same name starts afresh, even if it gets the same inode.
-  struct statx facts {};
-  (void)::statx(saved.file_.number(), "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &facts);
   saved.identity_ = fmt::format("{}{} {} {}.{}", saved.prefix_, saved.folder_.string(),
                                 facts.stx_ino, facts.stx_btime.tv_sec, facts.stx_btime.tv_nsec);
   return saved;
@@ -101,6 +117,43 @@ std::uint64_t ResultFile::key_of(const std::string& image) const {
       .low;
 }
 
+bool ResultFile::is_current(const std::string& image) {
+  Image& known = images_[key_of(image)];
+  known.is_listed = true;
+  struct stat facts {};
+  if (known.saved == Version() || ::stat(image.c_str(), &facts) != 0)
+    return known.saved.has_value();
+  known.present.stamp = short_digest(
+      digest_of(fmt::format("{} {}.{}", facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec))
+          .low);
+  return known.saved && known.saved->stamp == known.present.stamp;
+}
+
+bool ResultFile::claim(const std::string& image, const Blob& data) {
+  Image& known = images_[key_of(image)];
+  if (std::exchange(known.is_claimed, true) || known.saved == Version()) return false;
+  known.present.content = short_digest(checksum_of(data.bytes()));
+  return !known.saved || known.saved->content != known.present.content;
+}
+
+std::size_t ResultFile::count_moved(const std::vector<std::string>& images) const {
+  std::unordered_set<std::uint32_t> absent;
+  bool has_listed_row = false;
+  for (const auto& [key, image] : images_) {
+    if (image.saved && !image.is_listed && image.saved->stamp != 0)
+      absent.insert(image.saved->stamp);
+    has_listed_row = has_listed_row || (image.saved && image.is_listed);
+  }
+  const auto is_old = [](const auto& one) { return one.second.saved == Version(); };
+  // Rows without a version leave only this sign.
+  if (!has_listed_row && std::ranges::any_of(images_, is_old)) return images.size();
+  return static_cast<std::size_t>(std::ranges::count_if(images, [&](const std::string& path) {
+    const auto found = images_.find(key_of(path));
+    return found != images_.end() && !found->second.saved &&
+           absent.contains(found->second.present.stamp);
+  }));
+}
+
 Status ResultFile::check_header(const std::string& record) const {
   const std::vector<std::string> columns = cells_of(kCsvHeader);
   if (cells_of(record) == columns) return {};
@@ -113,35 +166,39 @@ Status ResultFile::check_header(const std::string& record) const {
       "{} does not have the columns {}; restore them, or choose another file", path_, kCsvHeader));
 }
 
-Status ResultFile::take_record(const std::string& record) {
+Result<ResultFile::Row> ResultFile::parse_row(const std::string& record) const {
+  constexpr std::string_view kBegin = R"({"key":")";
   std::vector<std::string> cells;  // The key and the state come first.
-  const std::string begin = R"({"key":")" + prefix_;
+  const std::size_t key_end = record.find('"', kBegin.size());
   if (is_csv_) {
     cells = cells_of(record);
-  } else if (record.starts_with(begin) && record.ends_with('}') &&
-             record.find(R"(","state":"done",)") == begin.size() + kKeyDigits) {
-    cells = {record.substr(begin.size() - prefix_.size(), prefix_.size() + kKeyDigits), "done"};
+  } else if (record.starts_with(kBegin) && record.ends_with('}') && key_end != std::string::npos &&
+             std::string_view(record).substr(key_end).starts_with(R"(","state":"done",)")) {
+    cells = {record.substr(kBegin.size(), key_end - kBegin.size()), "done"};
   } else if (const Json json = parse_json_or_discard(record);
              json.contains("key") && json["key"].is_string() && json.contains("state")) {
     cells = {json["key"].get<std::string>(), json["state"] == "done" ? "done" : "failed"};
   }
-  std::uint64_t key = 0;
-  const bool has_key =
-      cells.size() >= 2 && cells[0].size() == prefix_.size() + kKeyDigits &&
-      record.find('\0') == std::string::npos &&
-      std::from_chars(&cells[0][prefix_.size()], &cells[0][cells[0].size()], key, 16).ptr ==
-          &cells[0][cells[0].size()];
-  if (!has_key && earlier_ == 0 && !is_csv_)
+  const bool is_whole = cells.size() >= 2 && record.find('\0') == std::string::npos;
+  const Texts parts = is_whole ? split(cells[0], '-') : Texts();
+  const auto key = parts.size() == 2 || parts.size() == 3 ? parse_key_part(parts[1]) : std::nullopt;
+  const auto version = parts.size() == 3 ? parse_key_part(parts[2]) : std::uint64_t{0};
+  if (!key && earlier_ == 0 && !is_csv_)
     return invalid(path_ + " is from another program; choose another file");
-  if (!has_key)
+  if (!key || !version)
     return invalid(fmt::format("{} is damaged after {} results; repair or delete the next line",
                                path_, earlier_));
   if (!cells[0].starts_with(prefix_))
     return invalid(path_ + " is from another model or other options; choose another file");
-  keys_.insert(key);
-  ++earlier_;
-  if (cells[1] != "done") ++earlier_failures_;
-  return {};
+  return Row{*key,
+             {static_cast<std::uint32_t>(*version >> 32U), static_cast<std::uint32_t>(*version)},
+             cells[1] == "done"};
+}
+
+void ResultFile::remember(Version version, Image& image) {
+  if (image.saved && image.saved != version) ++replaced_;
+  if (std::exchange(image.has_failed, false)) --earlier_failures_;
+  image.saved = version;
 }
 
 // Whether a last record without a line break is the beginning of one that this command writes.
@@ -171,8 +228,17 @@ Status ResultFile::read_records() {
       if (::ftruncate(file_.number(), reader.record_begin()) != 0) return system_error();
       break;
     }
-    HYPS_CHECK(std::exchange(needs_header, false) ? check_header(record) : take_record(record));
     needs_line_break = !reader.is_terminated();
+    if (std::exchange(needs_header, false)) {
+      HYPS_CHECK(check_header(record));
+      continue;
+    }
+    HYPS_TRY(const Row row, parse_row(record));
+    Image& image = images_[row.key];
+    if (!image.saved) ++earlier_;
+    remember(row.version, image);
+    image.has_failed = !row.is_done;
+    if (image.has_failed) ++earlier_failures_;
   }
   line_break_ = reader.line_break();
   return write(std::string(needs_header ? kCsvHeader : "") +
@@ -181,8 +247,11 @@ Status ResultFile::read_records() {
 
 Status ResultFile::append(Json result, const reply::Outcome& outcome) {
   const std::string image = result.at("image");
-  const std::string key = fmt::format("{}{:0{}x}", prefix_, key_of(image), kKeyDigits);
+  Image& known = images_[key_of(image)];
   const bool is_done = outcome.is_done();
+  remember(known.present, known);
+  const std::string key = fmt::format("{}{:016x}-{:08x}{:08x}", prefix_, key_of(image),
+                                      known.present.stamp, known.present.content);
   const char* state = is_done ? "done" : "failed";
   if (is_csv_) {
     return write(fmt::format("{},{},{},{},{}{}", key, state, text_cell(image),
@@ -193,6 +262,37 @@ Status ResultFile::append(Json result, const reply::Outcome& outcome) {
   result["image"] = printable(image, "\t\r\n");
   return write(fmt::format(R"({{"key":"{}","state":"{}",{})", key, state, dump(result).substr(1)) +
                line_break_);
+}
+
+Status ResultFile::drop_replaced_rows() try {
+  if (replaced_ == 0) return {};
+  const std::string target = std::filesystem::canonical(path_);
+  const std::string temporary = target + ".new";
+  std::ifstream in(target, std::ios::binary);
+  const Descriptor locked =
+      std::exchange(file_, Descriptor::for_writing(temporary, O_CREAT | O_TRUNC, 0600));
+  if (!in || file_.number() < 0) return system_error();
+  std::filesystem::permissions(temporary, std::filesystem::status(target).permissions());
+  HYPS_CHECK(copy_current_rows(in));
+  HYPS_CHECK(sync());
+  std::filesystem::rename(temporary, target);
+  return {};
+} catch (const std::system_error&) {
+  return system_error();
+}
+
+Status ResultFile::copy_current_rows(std::istream& in) const {
+  RecordReader reader(in, is_csv_);
+  std::string record;
+  if (reader.has_byte_order_mark()) HYPS_CHECK(write(RecordReader::kByteOrderMark));
+  if (is_csv_ && reader.next(record)) HYPS_CHECK(write(record + line_break_));
+  while (reader.next(record)) {
+    HYPS_TRY(const Row row, parse_row(record));
+    const auto known = images_.find(row.key);
+    if (known == images_.end() || known->second.saved == row.version)
+      HYPS_CHECK(write(record + line_break_));
+  }
+  return {};
 }
 
 Status ResultFile::write(std::string_view text) const {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include <filesystem>
-#include <unordered_set>
+#include <unordered_map>
 
 #include "common/api/replies/replies.hpp"
 #include "common/base/descriptor.hpp"
@@ -18,27 +18,56 @@ class ResultFile {
   static bool is_csv(const std::string& path);
   static bool is_json_lines(const std::string& path);
 
-  [[nodiscard]] bool contains(const std::string& image) const {
-    return keys_.contains(key_of(image));
+  // Whether the image has a row, and still its size and time. Call it before reading the image.
+  bool is_current(const std::string& image);
+  [[nodiscard]] bool has_row(const std::string& image) const {
+    const auto found = images_.find(key_of(image));
+    return found != images_.end() && found->second.saved;
   }
-  // Returns true once for each image that the file lacks.
-  bool claim(const std::string& image) { return keys_.insert(key_of(image)).second; }
-  // REQUIRES: the result has its "image".
+  // Returns true once for each image that has no row for these bytes.
+  bool claim(const std::string& image, const Blob& data = {});
+  // REQUIRES: the result has its "image", which has been claimed.
   Status append(Json result, const reply::Outcome& outcome);
+  // Rewrites the file without the rows that newer ones replace. Nothing may be appended afterwards.
+  Status drop_replaced_rows();
+  // How many of the new images that is_current() has seen seem to have a row under another path.
+  [[nodiscard]] std::size_t count_moved(const std::vector<std::string>& images) const;
   [[nodiscard]] Status sync() const;
   // Every command that continues this file gives the same job ID to the same image.
   [[nodiscard]] std::string job_for(const std::string& image, const Blob& data) const;
 
   [[nodiscard]] std::size_t earlier() const { return earlier_; }
   [[nodiscard]] std::size_t earlier_failures() const { return earlier_failures_; }
+  [[nodiscard]] std::size_t replaced() const { return replaced_; }
 
  private:
+  // Both numbers are 0 in a row of 0.6.0, which therefore stays for good.
+  struct Version {
+    std::uint32_t stamp = 0;  // A digest of the file's size and time.
+    std::uint32_t content = 0;
+    bool operator==(const Version&) const = default;
+  };
+  struct Row {
+    std::uint64_t key = 0;
+    Version version;
+    bool is_done = false;
+  };
+  struct Image {
+    std::optional<Version> saved;
+    Version present;
+    bool has_failed = false;  // In an earlier command.
+    bool is_listed = false;
+    bool is_claimed = false;
+  };
+
+  [[nodiscard]] Result<Row> parse_row(const std::string& record) const;
+  void remember(Version version, Image& image);
   [[nodiscard]] std::uint64_t key_of(const std::string& image) const;
   [[nodiscard]] Status check_header(const std::string& record) const;
-  [[nodiscard]] Status take_record(const std::string& record);
   [[nodiscard]] bool is_torn(const std::string& record) const;
   Status read_records();
   [[nodiscard]] Status write(std::string_view text) const;
+  Status copy_current_rows(std::istream& in) const;
   [[nodiscard]] Error system_error() const;
 
   std::string path_;
@@ -48,8 +77,8 @@ class ResultFile {
   std::string identity_;
   bool is_csv_ = false;
   Descriptor file_;
-  std::unordered_set<std::uint64_t> keys_;
-  std::size_t earlier_ = 0, earlier_failures_ = 0;
+  std::unordered_map<std::uint64_t, Image> images_;
+  std::size_t earlier_ = 0, earlier_failures_ = 0, replaced_ = 0;
 };
 
 }  // namespace hyps::cli

@@ -3,10 +3,10 @@
 namespace hyps::cli {
 
 RecordReader::RecordReader(std::istream& in, bool is_csv) : in_(*in.rdbuf()), is_csv_(is_csv) {
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   std::string head(kByteOrderMark.size(), '\0');
   in_.sgetn(head.data(), std::ssize(head));
-  if (head == kByteOrderMark) position_ = std::ssize(head);
+  has_byte_order_mark_ = head == kByteOrderMark;
+  if (has_byte_order_mark_) position_ = std::ssize(head);
   in_.pubseekpos(position_);
 }
 

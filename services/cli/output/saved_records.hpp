@@ -10,6 +10,8 @@ namespace hyps::cli {
 
 class RecordReader {
  public:
+  static constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+
   // In CSV, a line break inside quotes belongs to its cell.
   RecordReader(std::istream& in, bool is_csv);
 
@@ -18,6 +20,7 @@ class RecordReader {
   // Whether the latest record has its line break, and at which byte it begins.
   [[nodiscard]] bool is_terminated() const { return is_terminated_; }
   [[nodiscard]] std::int64_t record_begin() const { return record_begin_; }
+  [[nodiscard]] bool has_byte_order_mark() const { return has_byte_order_mark_; }
   // The line break of the first record: LF, CR LF or CR.
   [[nodiscard]] std::string line_break() const { return line_break_.empty() ? "\n" : line_break_; }
 
@@ -27,6 +30,7 @@ class RecordReader {
   std::int64_t position_ = 0;
   std::int64_t record_begin_ = 0;
   bool is_terminated_ = true;
+  bool has_byte_order_mark_ = false;
   std::string line_break_;
 };
 

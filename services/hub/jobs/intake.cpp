@@ -222,6 +222,7 @@ void Intake::on_user_input(const UserInput& input) {
   job.is_durable = is_durable(s_, input);
   const Asker asker = asker_of(s_, input);
   if (const auto fault = fault_of(s_, input)) return refuse(job, asker, *fault);
+  if (input.begins_stream) models_.demand(input.model).expect_stream(s_.now.steady);
   const Digest image = job.image = digest_of(input.payload.bytes());
   const std::string* retained =
       may_be_ignored(input) ? lookup(retained_, retained_key(input)) : nullptr;

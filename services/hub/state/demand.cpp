@@ -25,7 +25,8 @@ bool Demand::update(bool has_backlog, Milliseconds patience, Milliseconds now) {
     quiet_ = std::min(quiet_ * 4, kDay);
     ended_ = now;
   } else {
-    const bool is_backlogged = has_backlog && now - *backlog_since_ >= patience;
+    const bool is_backlogged =
+        has_backlog && (now < expected_until_ || now - *backlog_since_ >= patience);
     if (!is_backlogged && excess_bytes_ <= kBurstBytes) return false;
     if (now - ended_ > kDay) quiet_ = kMinQuiet;
   }

@@ -12,6 +12,8 @@ class Demand {
  public:
   void add_job(Milliseconds now) { last_job_ = now; }
   void add_checkpoint(std::uint64_t bytes) { excess_bytes_ += static_cast<double>(bytes); }
+  // A client has announced many images, so a backlog that begins now counts at once.
+  void expect_stream(Milliseconds now) { expected_until_ = now + kMinQuiet; }
   // For a camera's model, and for one that was streaming before the hub restarted.
   void assume_streaming(Milliseconds now) {
     is_streaming_ = true;
@@ -30,6 +32,7 @@ class Demand {
   std::optional<Milliseconds> backlog_since_;
   Milliseconds last_backlog_{0};
   Milliseconds last_job_{0};
+  Milliseconds expected_until_{0};
   Milliseconds updated_{0};
   Milliseconds ended_{0};
   Milliseconds quiet_ = kMinQuiet;  // A pause of this length ends the stream.

@@ -4,14 +4,14 @@
 
 namespace hyps::hub {
 
-void FairQueue::add(const std::string& source, std::uint64_t place) {
-  Source& queued = sources_[source];
+void FairQueue::add(const Sender& sender, std::uint64_t place) {
+  Source& queued = sources_[sender];
   if (queued.places.empty()) move_to_end(queued);
   queued.places.insert(place);
 }
 
-void FairQueue::remove(const std::string& source, std::uint64_t place) {
-  const auto queued = sources_.find(source);
+void FairQueue::remove(const Sender& sender, std::uint64_t place) {
+  const auto queued = sources_.find(sender);
   if (queued == sources_.end()) return;
   queued->second.places.erase(place);
   if (!queued->second.places.empty()) return;
@@ -20,8 +20,11 @@ void FairQueue::remove(const std::string& source, std::uint64_t place) {
 }
 
 std::int64_t FairQueue::size_of(const std::string& source) const {
-  const auto queued = sources_.find(source);
-  return queued == sources_.end() ? 0 : std::ssize(queued->second.places);
+  std::int64_t size = 0;
+  for (auto at = sources_.lower_bound({source, 0});
+       at != sources_.end() && at->first.first == source; ++at)
+    size += std::ssize(at->second.places);
+  return size;
 }
 
 std::optional<std::uint64_t> FairQueue::next(const std::function<bool(std::uint64_t)>& can_start) {

@@ -1,5 +1,5 @@
-// The order in which a model's waiting jobs start: round robin between sources, and first in,
-// first out within a source. A job is identified by its place (Job::place).
+// The order in which a model's waiting jobs start: round robin between senders, and first in,
+// first out within a sender. A job is identified by its place (Job::place).
 #pragma once
 
 #include <cstdint>
@@ -13,13 +13,16 @@ namespace hyps::hub {
 
 class FairQueue {
  public:
+  // A source, and a number that tells apart the clients that name none.
+  using Sender = std::pair<std::string, std::size_t>;
+
   FairQueue() = default;
   FairQueue(const FairQueue&) = delete;
   FairQueue& operator=(const FairQueue&) = delete;
 
-  void add(const std::string& source, std::uint64_t place);
+  void add(const Sender& sender, std::uint64_t place);
   // Does nothing if the job is not queued.
-  void remove(const std::string& source, std::uint64_t place);
+  void remove(const Sender& sender, std::uint64_t place);
   [[nodiscard]] std::int64_t size_of(const std::string& source) const;
   [[nodiscard]] std::int64_t sources() const { return std::ssize(sources_); }
 
@@ -34,7 +37,7 @@ class FairQueue {
   };
   void move_to_end(Source& source);
 
-  std::map<std::string, Source> sources_;
+  std::map<Sender, Source> sources_;
   std::map<std::uint64_t, Source*> rotation_;  // Keyed by turn.
   std::uint64_t last_turn_ = 0;
 };

@@ -45,6 +45,10 @@ Job::Job(JobRecord record, const Tensors& tensors, Milliseconds accepted_at,
       place_(summary().sequence) {
   record_.summary.state = summary().is_promised ? JobState::waiting : JobState::accepting;
   record_.summary.plan = {};
+  if (summary().source.empty() && !summary().keeps_newest && !record_.askers.empty()) {
+    const std::string& topic = record_.askers.front().response_topic;
+    if (topic.starts_with("hyps/c/")) client_ = std::hash<std::string>()(topic);
+  }
   if (const Tensor* image = lookup(tensors_, partition::kImageTensor)) {
     image_bytes_ = static_cast<std::int64_t>(image->ref.bytes);
   }

@@ -260,7 +260,8 @@ class Job {
   const Milliseconds accepted_at_;  // On this process's steady clock.
   std::set<JobId>* const unsaved_;
   std::int64_t image_bytes_ = 0;
-  std::uint64_t place_;  // Orders waiting jobs by acceptance, and others by their start.
+  std::uint64_t place_;     // Orders waiting jobs by acceptance, and others by their start.
+  std::size_t client_ = 0;  // Tells apart the commands and Python clients that name no source.
   const PlanState* plan_ = nullptr;
   std::vector<Task> tasks_;  // As the plan's partitions.
   bool is_fused_ = false;

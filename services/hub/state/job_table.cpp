@@ -129,7 +129,7 @@ JobTable::ByPlace::node_type JobTable::extract(const Job& job) {
   const auto newest = newest_.find(line_of(job.summary()));
   if (newest != newest_.end() && newest->second == job.summary().id) newest_.erase(newest);
   Queue& queue = queues_.at(job.summary().model);
-  queue.order.remove(job.summary().source, job.place_);
+  queue.order.remove({job.summary().source, job.client_}, job.place_);
   queue.bytes -= job.is_durable() ? job.image_bytes() : 0;
   queue.internal -= is_internal(job.summary()) ? 1 : 0;
   return queue.jobs.extract(job.place_);
@@ -140,7 +140,7 @@ Job& JobTable::insert(ByPlace::node_type node) {
   node.key() = job.place_;
   if (!is_queued(job.summary().state)) return active_.insert(std::move(node)).position->second;
   Queue& queue = queues_[job.summary().model];
-  queue.order.add(job.summary().source, job.place_);
+  queue.order.add({job.summary().source, job.client_}, job.place_);
   queue.bytes += job.is_durable() ? job.image_bytes() : 0;
   queue.internal += is_internal(job.summary()) ? 1 : 0;
   return queue.jobs.insert(std::move(node)).position->second;
