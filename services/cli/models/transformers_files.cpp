@@ -186,7 +186,7 @@ void read_timm_config(const json& config, TransformersFiles& files) {
     add_label(descriptions.value(name.get<std::string>(), name.get<std::string>()), files);
 }
 
-void read_config(const json& config, TransformersFiles& files) {
+void read_model_config(const json& config, TransformersFiles& files) {
   if (config.contains("pretrained_cfg")) return read_timm_config(config, files);
   if (!config.contains("model_type")) return;  // Many programs have a file of this name.
   files.model_type = config.at("model_type");
@@ -241,7 +241,7 @@ TransformersFiles read_transformers_files(const std::filesystem::path& model,
       !std::filesystem::exists(folder / kCombinedProcessorFile, ignored))
     folder = folder.parent_path();
   TransformersFiles files;
-  for (const auto& [name, read] : {std::pair{kConfigFile, &read_config},
+  for (const auto& [name, read] : {std::pair{kConfigFile, &read_model_config},
                                    {kProcessorFile, &read_processor},
                                    {kCombinedProcessorFile, &read_combined_processor}}) {
     const auto text = read_file(folder / name, kMaxBytes);
