@@ -46,7 +46,7 @@ esac
 run=(
   mosquitto mosquitto-clients curl ca-certificates
   libpaho-mqttpp3-1 libpaho-mqtt1.3 libmosquitto1
-  libpthreadpool0 libjpeg62-turbo libwebp7 libheif1 libxxhash0 libzstd1
+  libpthreadpool0 libjpeg62-turbo libwebp7 libheif1 libtiff6 libgif7 libxxhash0 libzstd1
   libprometheus-cpp-core1.0 libzmq5
   "${versioned[@]}"
 )
@@ -56,7 +56,7 @@ build=(
   librocksdb-dev
   libdnnl-dev libxnnpack-dev libpthreadpool-dev
   libonnx-dev libprotobuf-dev protobuf-compiler
-  libjpeg62-turbo-dev libpng-dev libwebp-dev libheif-dev libzip-dev
+  libjpeg62-turbo-dev libpng-dev libwebp-dev libheif-dev libtiff-dev libgif-dev libzip-dev
   libstb-dev fonts-dejavu-core
   libspdlog-dev libfmt-dev libyaml-cpp-dev libxxhash-dev libzstd-dev
   libcereal-dev nlohmann-json3-dev libcli11-dev libeigen3-dev

@@ -12,29 +12,18 @@ OpenDecoder open_any(const Blob& bytes) {
   if (is_webp(bytes)) return open_webp(bytes);
   if (is_heic(bytes)) return open_heic(bytes);
   if (is_ppm(bytes)) return open_ppm(bytes);
+  if (is_tiff(bytes)) return open_tiff(bytes);
+  if (is_bmp(bytes)) return open_bmp(bytes);
+  if (is_gif(bytes)) return open_gif(bytes);
+  if (const char* format = unreadable_format(bytes)) return unreadable(format);
   if (bytes.empty()) return Error{ErrorKind::invalid, "the image is empty: no bytes"};
-  return Error{
-      ErrorKind::invalid,
-      fmt::format("these {} bytes are not an image; send a JPEG, PNG, WebP, HEIC or PPM (P6) file",
-                  bytes.size())};
-}
-
-Status check_size(const Size& size) {
-  if (size.width <= 0 || size.height <= 0) {
-    return Error{ErrorKind::invalid,
-                 fmt::format("the image is empty: {}x{} pixels", size.width, size.height)};
-  }
-  if (size.width > kMaxSide || size.height > kMaxSide || size.width * size.height > kMaxPixels) {
-    return Error{ErrorKind::invalid,
-                 fmt::format("the image has {}x{} pixels; send one of at most {} million, and no "
-                             "side above {}",
-                             size.width, size.height, kMaxPixels / 1'000'000, kMaxSide)};
-  }
-  return {};
+  return invalid(fmt::format("these {} bytes are not an image; the formats are {}", bytes.size(),
+                             kReadableFormats));
 }
 
 Result<Image> decode_turned(const Blob& bytes, const Turn& turn, std::int64_t most_bytes) {
   HYPS_TRY(const auto decoder, open(bytes));
+  HYPS_CHECK(check_size(decoder->size, kMaxPixels));
   const Size size = upright(decoder->size, turn);
   const std::int64_t whole = 3 * size.width * size.height;
   Pixels pixels{static_cast<int>(size.width), static_cast<int>(size.height), 3, {}};
@@ -47,6 +36,20 @@ Result<Image> decode_turned(const Blob& bytes, const Turn& turn, std::int64_t mo
 }
 
 }  // namespace
+
+Status check_size(const Size& size, std::int64_t max_pixels) {
+  if (size.width <= 0 || size.height <= 0) {
+    return Error{ErrorKind::invalid,
+                 fmt::format("the image is empty: {}x{} pixels", size.width, size.height)};
+  }
+  if (size.width > kMaxSide || size.height > kMaxSide || size.width * size.height > max_pixels) {
+    return Error{ErrorKind::invalid,
+                 fmt::format("the image has {}x{} pixels; send one of at most {} million, and no "
+                             "side above {}",
+                             size.width, size.height, max_pixels / 1'000'000, kMaxSide)};
+  }
+  return {};
+}
 
 OpenDecoder open(const Blob& bytes) {
   HYPS_TRY(auto decoder, open_any(bytes));

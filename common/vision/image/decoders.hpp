@@ -11,6 +11,11 @@
 
 namespace hyps::image {
 
+// An image that is read row by row may be larger than one that decode() returns.
+inline constexpr std::int64_t kMaxStreamedPixels = 256'000'000;
+inline constexpr const char* kReadableFormats = "JPEG, PNG, WebP, HEIC, TIFF, BMP, GIF, PPM";
+inline constexpr const char* kCameraRaw = "camera RAW";
+
 using TakeRow = std::function<void(const std::uint8_t* rgb)>;
 
 class Decoder {
@@ -32,24 +37,34 @@ class Decoder {
   std::int64_t needed_rows = kMaxSide;  // read() may stop after this many.
   std::int64_t held_bytes = 0;          // while it reads, besides a few rows
   bool skips_quickly = false;           // A region costs much less than the whole image.
+  bool is_recent_format = false;        // Workers before 0.7.0 refuse it.
 };
 using OpenDecoder = Result<std::unique_ptr<Decoder>>;
 
+bool is_bmp(const Blob& bytes);
+bool is_gif(const Blob& bytes);
 bool is_heic(const Blob& bytes);
 bool is_jpeg(const Blob& bytes);
 bool is_png(const Blob& bytes);
 bool is_ppm(const Blob& bytes);
+bool is_tiff(const Blob& bytes);  // So are most RAW files, which open_tiff() refuses.
 bool is_webp(const Blob& bytes);
+// The name of the image's format if it is known but has no decoder, and otherwise nullptr.
+const char* unreadable_format(const Blob& bytes);
 
 // REQUIRES: is_jpeg(bytes), and so on; `bytes` live as long as the decoder.
+OpenDecoder open_bmp(const Blob& bytes);
+OpenDecoder open_gif(const Blob& bytes);
 OpenDecoder open_heic(const Blob& bytes);
 OpenDecoder open_jpeg(const Blob& bytes);
 OpenDecoder open_png(const Blob& bytes);
 OpenDecoder open_ppm(const Blob& bytes);
+OpenDecoder open_tiff(const Blob& bytes);
 OpenDecoder open_webp(const Blob& bytes);
 
-// Errors: invalid, if it is no image, or larger than kMaxPixels or kMaxSide.
+// Errors: invalid, if it is no image, or larger than kMaxStreamedPixels or kMaxSide.
 OpenDecoder open(const Blob& bytes);
+Status check_size(const Size& size, std::int64_t max_pixels = kMaxStreamedPixels);
 
 // For all, in bytes: what there is, and what the caller takes for the rows.
 struct Memory {
@@ -66,6 +81,11 @@ Result<Prepared> prepare(Decoder& decoder, int orientation, const Preprocess& se
 
 inline Error broken(const char* format, const std::string& why) {
   return {ErrorKind::invalid, std::string("the ") + format + " image cannot be decoded: " + why};
+}
+
+inline Error unreadable(const char* format) {
+  return invalid(std::string("the image is in the ") + format +
+                 " format, which hyps cannot read; convert it to JPEG");
 }
 
 }  // namespace hyps::image

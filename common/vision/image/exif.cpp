@@ -4,26 +4,15 @@
 #include <cstdint>
 #include <string_view>
 
+#include "common/vision/image/byte_order.hpp"
 #include "common/vision/image/decoders.hpp"
+#include "common/vision/image/tiff_directory.hpp"
 
 namespace hyps::image {
 namespace {
 
 constexpr std::string_view kExifMark{"Exif\0\0", 6};
 constexpr int kAsStored = 1;
-
-enum class Order { big, little };
-
-// Of `size` bytes; what lies behind the end is 0.
-std::uint32_t number_at(std::string_view bytes, std::uint64_t at, unsigned size, Order order) {
-  std::uint32_t value = 0;
-  for (unsigned k = 0; k < size; ++k) {
-    const std::uint64_t next = at + (order == Order::big ? k : size - 1 - k);
-    const char byte = next < bytes.size() ? bytes[static_cast<std::size_t>(next)] : '\0';
-    value = value << 8U | static_cast<std::uint8_t>(byte);
-  }
-  return value;
-}
 
 std::string_view part(std::string_view bytes, std::uint64_t at, std::uint64_t size) {
   if (at >= bytes.size()) return {};
@@ -74,22 +63,11 @@ std::string_view exif_in_webp(std::string_view file) {
   return {};
 }
 
-// A TIFF header, and the first directory's entries: tag, type, count, value.
 int orientation_of(std::string_view tiff) {
-  constexpr std::uint32_t kTiff = 42;
   constexpr std::uint32_t kOrientation = 0x0112;
-  constexpr std::uint32_t kShort = 3;
-  const Order order = tiff.starts_with("MM") ? Order::big : Order::little;
-  if (order == Order::little && !tiff.starts_with("II")) return kAsStored;
-  if (number_at(tiff, 2, 2, order) != kTiff) return kAsStored;
-  const std::uint64_t directory = number_at(tiff, 4, 4, order);
-  const std::uint32_t entries = number_at(tiff, directory, 2, order);
-  for (std::uint32_t i = 0; i < entries; ++i) {
-    const std::uint64_t entry = directory + 2 + std::uint64_t{12} * i;
-    if (number_at(tiff, entry, 2, order) != kOrientation) continue;
-    const bool is_one_short =
-        number_at(tiff, entry + 2, 2, order) == kShort && number_at(tiff, entry + 4, 4, order) == 1;
-    const std::uint32_t value = number_at(tiff, entry + 8, 2, order);
+  for (const auto& [tag, type, count, value] : first_tiff_directory(tiff)) {
+    if (tag != kOrientation) continue;
+    const bool is_one_short = type == TiffEntry::kShort && count == 1;
     return is_one_short && value >= 1 && value <= 8 ? static_cast<int>(value) : kAsStored;
   }
   return kAsStored;
@@ -102,6 +80,7 @@ int orientation_in(const Blob& file) {
   std::string_view exif = is_jpeg(file)   ? exif_in_jpeg(text)
                           : is_png(file)  ? exif_in_png(text)
                           : is_webp(file) ? exif_in_webp(text)
+                          : is_tiff(file) ? text
                                           : std::string_view();
   // Only a JPEG needs the mark; some write it everywhere.
   if (exif.starts_with(kExifMark)) exif.remove_prefix(kExifMark.size());

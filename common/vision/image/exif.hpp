@@ -5,7 +5,7 @@
 
 namespace hyps::image {
 
-// 1 to 8. 1, as stored, where the JPEG, PNG or WebP has no EXIF block, or one that cannot be read.
+// 1 to 8. 1, as stored, where the JPEG, PNG, WebP or TIFF has no such tag that can be read.
 int orientation_in(const Blob& file);
 
 }  // namespace hyps::image

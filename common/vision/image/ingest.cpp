@@ -6,6 +6,7 @@
 #include "common/model/cnn/limits.hpp"
 #include "common/model/cnn/npy.hpp"
 #include "common/model/npz/npz.hpp"
+#include "common/vision/image/decoders.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/payload.hpp"
 
@@ -35,9 +36,9 @@ Result<cnn::Tensor> parse_tensor(const Blob& payload, TensorParser parse_tensor_
         "base64");
   }
   return invalid(
-      fmt::format("the input of {} bytes is not an image (JPEG, PNG, WebP, HEIC, PPM; binary or "
-                  "base64), a .npy or .npz file or an ONNX TensorProto ({})",
-                  payload.size(), tensor.error().message));
+      fmt::format("the input of {} bytes is not an image ({}; binary or base64), a .npy or .npz "
+                  "file or an ONNX TensorProto ({})",
+                  payload.size(), kReadableFormats, tensor.error().message));
 }
 
 Status check_fits(const cnn::Tensor& tensor, const cnn::Value& input) {
@@ -103,9 +104,9 @@ Placement placement_of_tensor(const Values& inputs, const Preprocess& settings) 
 Result<Ingested> ingest(const Blob& payload, const Preprocess& settings, const Values& inputs,
                         TensorParser parse_tensor_proto, std::int64_t most_bytes) {
   if (payload.empty()) {
-    return invalid(
-        "the input is empty; send an image (JPEG, PNG, WebP, PPM), a .npy or .npz file or an ONNX "
-        "TensorProto");
+    return invalid(fmt::format(
+        "the input is empty; send an image ({}), a .npy or .npz file or an ONNX TensorProto",
+        kReadableFormats));
   }
   if (npz::looks_like_npz(payload)) {
     HYPS_TRY(auto tensors, from_archive(payload, inputs));

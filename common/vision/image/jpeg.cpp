@@ -46,9 +46,16 @@ Decompressor* decompressor_of(j_common_ptr info) {
   std::longjmp(self->jump, 1);
 }
 
+// Some Samsung phones write zeros into the fields of a scan that only progressive JPEGs use.
+bool has_odd_scan_header(const jpeg_decompress_struct& info) {
+  return info.progressive_mode == FALSE &&
+         (info.Ss != 0 || info.Se != DCTSIZE2 - 1 || info.Ah != 0 || info.Al != 0);
+}
+
 bool is_harmless(int warning) {
   return warning == JWRN_EXTRANEOUS_DATA || warning == JWRN_JFIF_MAJOR ||
-         warning == JWRN_ADOBE_XFORM || warning == JWRN_TOO_MUCH_DATA;
+         warning == JWRN_ADOBE_XFORM || warning == JWRN_TOO_MUCH_DATA ||
+         warning == JWRN_NOT_SEQUENTIAL;
 }
 
 // Counts the zero bytes that directly precede `end` or a restart marker.
@@ -86,9 +93,12 @@ void on_message(j_common_ptr info, int level) {
 
 void limit_scans(j_common_ptr info) {
   const auto* decompress = reinterpret_cast<j_decompress_ptr>(info);
-  if (decompress->input_scan_number <= kMaxScans) return;
+  // Each scan visits all pixels, so the largest images may have fewer.
+  const std::int64_t pixels = std::int64_t{decompress->image_width} * decompress->image_height;
+  const auto max_scans = static_cast<int>(kMaxScans * kMaxPixels / std::max(pixels, kMaxPixels));
+  if (decompress->input_scan_number <= max_scans) return;
   auto* self = decompressor_of(info);
-  std::snprintf(self->message, sizeof self->message, "more than %d scans", kMaxScans);
+  std::snprintf(self->message, sizeof self->message, "more than %d scans", max_scans);
   std::longjmp(self->jump, 1);
 }
 
@@ -152,6 +162,7 @@ class JpegDecoder final : public Decoder {
     if (!read_header(jpeg_, bytes)) return false;
     size = {jpeg_.info.image_width, jpeg_.info.image_height};
     skips_quickly = jpeg_has_multiple_scans(&jpeg_.info) == FALSE;
+    is_recent_format = has_odd_scan_header(jpeg_.info);
     return true;
   }
   [[nodiscard]] Error why() const {
@@ -219,7 +230,7 @@ class JpegDecoder final : public Decoder {
     std::vector<std::uint8_t> pixels(std::size_t{jpeg_.info.output_width} * 4);
     std::vector<std::uint8_t> rgb(cmyk ? pixels.size() : 0);
     std::uint8_t* row = pixels.data();
-    for (std::int64_t y = 0; y < size.height; ++y) {
+    for (std::int64_t y = 0; y < std::min(size.height, needed_rows); ++y) {
       const bool ok = guarded(
           jpeg_, [&row](jpeg_decompress_struct& info) { jpeg_read_scanlines(&info, &row, 1); });
       if (!ok) return false;

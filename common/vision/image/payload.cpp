@@ -36,16 +36,12 @@ std::size_t declared_images(std::string_view segment) {
   return at == kNowhere ? 0 : octet(segment, at + 8);
 }
 
-// The start of the JPEG after the one at `start`. Raises `images` to what that one declares.
-std::size_t next_jpeg(std::string_view bytes, std::size_t start, std::size_t& images) {
-  constexpr std::size_t kMaxGap = 1024;  // Enough for the headers of a multipart stream.
+// The marker that ends the JPEG at `start`, or that begins another if this one is truncated. Raises
+// `images` to what it declares.
+std::size_t last_marker(std::string_view bytes, std::size_t start, std::size_t& images) {
   for (auto at = start + 2; (at = bytes.find('\xff', at)) != kNowhere; ++at) {
     const std::size_t marker = octet(bytes, at + 1);
-    if (marker == 0xD8) return at;  // This frame is truncated.
-    if (marker == 0xD9) {
-      const std::size_t next = bytes.find("\xff\xd8\xff", at);
-      return next - bytes.find_first_not_of('\0', at + 2) <= kMaxGap ? next : kNowhere;
-    }
+    if (marker == 0xD8 || marker == 0xD9) return at;
     const bool has_length = marker >= 0xC0 && marker != 0xFF && (marker & 0xF8U) != 0xD0;
     if (!has_length || at + 4 > bytes.size()) continue;
     const std::size_t length = octet(bytes, at + 2) * 256 + octet(bytes, at + 3);
@@ -53,6 +49,15 @@ std::size_t next_jpeg(std::string_view bytes, std::size_t start, std::size_t& im
     at += length + 1;
   }
   return kNowhere;
+}
+
+// The start of the JPEG after the one at `start`. Raises `images` to what that one declares.
+std::size_t next_jpeg(std::string_view bytes, std::size_t start, std::size_t& images) {
+  constexpr std::size_t kMaxGap = 1024;  // Enough for the headers of a multipart stream.
+  const std::size_t at = last_marker(bytes, start, images);
+  if (at == kNowhere || octet(bytes, at + 1) == 0xD8) return at;
+  const std::size_t next = bytes.find("\xff\xd8\xff", at);
+  return next - bytes.find_first_not_of('\0', at + 2) <= kMaxGap ? next : kNowhere;
 }
 
 // Resolves the escapes that URLs and JSON strings use for the characters of base64.
@@ -126,6 +131,12 @@ Blob without_base64(const Blob& payload) {
   const Blob file =
       (looks_like_json(payload) ? only_image_in_json : image_in_base64)(payload.text());
   return file.empty() ? payload : file;
+}
+
+std::size_t end_of_jpeg(const Blob& file) {
+  std::size_t images = 1;
+  const std::size_t at = last_marker(file.text(), 0, images);
+  return at == kNowhere ? file.size() : at + 2;
 }
 
 std::vector<Blob> split_jpegs(const Blob& payload) {

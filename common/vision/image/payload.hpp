@@ -12,6 +12,9 @@ namespace hyps::image {
 Blob without_base64(const Blob& payload);
 bool looks_like_json(const Blob& payload);
 
+// The size of a JPEG without what follows its first image, such as a motion photo's video.
+std::size_t end_of_jpeg(const Blob& file);
+
 // Splits concatenated JPEGs. A photo's thumbnails and auxiliary images (MPF) stay with it. Any
 // other payload is returned as the only element.
 std::vector<Blob> split_jpegs(const Blob& payload);

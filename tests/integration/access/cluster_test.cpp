@@ -40,10 +40,10 @@ TEST_F(GuardedCluster, RefusesAUserWhoSendsTooManyPictures) {
 
 TEST_F(GuardedCluster, RefusesAPictureOfTooManyPixels) {
   const std::string large = folder_.path() / "large.ppm";
-  std::ofstream(large) << "P6 9000 9000 255\n" << std::string(1000, 'x');
+  std::ofstream(large) << "P6 17000 17000 255\n" << std::string(1000, 'x');
   const Outcome outcome = hyps("alice", {"infer", "--model", "shapes", large});
   EXPECT_EQ(outcome.code, 1);
-  EXPECT_THAT(outcome.output, HasSubstr("send one of at most 64 million"));
+  EXPECT_THAT(outcome.output, HasSubstr("send one of at most 256 million"));
 }
 
 TEST_F(GuardedCluster, GoesOnWhenAllConnectionsAreTaken) {

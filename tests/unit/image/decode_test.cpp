@@ -121,9 +121,9 @@ TEST(Decode, ScalesAPpmsRange) {
 }
 
 TEST(Decode, SaysWhatItTakesWhenGivenSomethingElse) {
-  EXPECT_THAT(decode_text("GIF89a").error().message, HasSubstr("JPEG, PNG, WebP, HEIC or PPM"));
+  EXPECT_THAT(decode_text("hello").error().message, HasSubstr("JPEG, PNG, WebP, HEIC, TIFF"));
   EXPECT_THAT(decode_text("").error().message, HasSubstr("no bytes"));
-  EXPECT_FALSE(looks_like_image(Blob::copy_of("GIF89a")));
+  EXPECT_FALSE(looks_like_image(Blob::copy_of("BMW and Audi are makes of cars")));
   EXPECT_TRUE(looks_like_image(Blob::copy_of(ppm_of(noise(2, 2, 1)))));
 }
 
