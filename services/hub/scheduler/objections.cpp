@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/cluster/protocol/steps.hpp"
 #include "services/hub/scheduler/capacity.hpp"
 
 namespace hyps::hub {
@@ -70,8 +71,17 @@ bool is_avoided(const Task& task, const Worker& worker) {
   if (detour == nullptr) return false;
   const WorkerId* avoided = lookup(detour->avoided, task.key().partition);
   return (avoided != nullptr && *avoided == worker.info.id) ||
-         (worker.info.memory_bytes <= detour->memory_bytes && detour->memory_bytes > 0 &&
+         (!may_decode(*detour, worker) &&
           has_tensor(task.partition().inputs, partition::kImageTensor));
+}
+
+bool may_decode(const Job::Detour& detour, const Worker& worker) {
+  return (detour.memory_bytes == 0 || worker.info.memory_bytes > detour.memory_bytes) &&
+         !(detour.avoids_older_decoders && has_older_decoders(worker));
+}
+
+bool has_older_decoders(const Worker& worker) {
+  return worker.info.safe_zone && !protocol::has_exact_steps(worker.info.arithmetic);
 }
 
 Objection objection_to_partition(const State& s, const PlanState& plan,

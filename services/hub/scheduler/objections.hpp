@@ -36,8 +36,12 @@ constexpr bool passes_by_itself(Objection objection) { return objection >= Objec
 // nothing then.
 enum class As : std::uint8_t { alone, replica };
 
-// Whether the task's job has been rejected by this worker, or by one with as much memory.
+// Whether the task's job has been rejected by this worker, or by one that decodes no worse.
 bool is_avoided(const Task& task, const Worker& worker);
+// Whether the worker might decode an image that others have rejected.
+bool may_decode(const Job::Detour& detour, const Worker& worker);
+// Whether the worker sees images, and runs a release that reads fewer kinds of them.
+bool has_older_decoders(const Worker& worker);
 
 // The gravest objection.
 Objection objection_to_partition(const State& s, const PlanState& plan,

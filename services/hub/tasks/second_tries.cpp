@@ -35,6 +35,18 @@ Failure final_failure(const State& s, const WorkerId& worker,
           failure.task.partition.text + ": " + failure.message};
 }
 
+bool is_outdated_rejection(const State& s, const Task& task, const WorkerId& worker,
+                           const protocol::TaskFailure& failure) {
+  return (failure.code == FailureCode::bad_input || failure.code == FailureCode::no_memory) &&
+         has_tensor(task.partition().inputs, partition::kImageTensor) &&
+         !task.job().suits_older_decoders() && has_older_decoders(s.workers.at(worker));
+}
+
+std::string outdated_rejection_text(const WorkerId& worker, const protocol::TaskFailure& failure) {
+  return worker.text + " runs an earlier release, which cannot read this image; upgrade it (" +
+         failure.message + ")";
+}
+
 void SecondTries::on_rejected(Task& task, const WorkerId& worker,
                               const protocol::TaskFailure& rejection) {
   Job& job = task.job();
@@ -47,9 +59,28 @@ void SecondTries::on_rejected(Task& task, const WorkerId& worker,
     detour.memory_bytes = s_.workers.at(worker).info.memory_bytes;
     return attempts_.revoke(task, worker, rejection.message, Cause::moved);
   }
+  if (is_outdated_rejection(s_, task, worker, rejection))
+    return avoid_older_decoders(task, worker, rejection);
   if (failure.code != FailureCode::not_finite || !avoid_makers(task, worker))
     return lifecycle_.fail(job, failure);
   migration_.restart(job, rejection.message);
+}
+
+void SecondTries::avoid_older_decoders(Task& task, const WorkerId& worker,
+                                       const protocol::TaskFailure& rejection) {
+  const std::string why = outdated_rejection_text(worker, rejection);
+  const Failure failure{FailureCode::task_failed, task.key().partition.text + ": " + why};
+  const auto is_upgraded = [](const Worker& other) {
+    return other.info.safe_zone && !has_older_decoders(other);
+  };
+  if (std::ranges::none_of(s_.workers.devices(), is_upgraded))
+    return lifecycle_.fail(task.job(), failure);
+  Job::Detour& detour = task.job().take_detour();
+  detour.failure = failure;
+  detour.avoids_older_decoders = true;
+  // An upgraded worker borrows memory, so it may succeed with less.
+  if (rejection.code == FailureCode::no_memory) detour.memory_bytes = 0;
+  attempts_.revoke(task, worker, why, Cause::moved);
 }
 
 // Any task may have produced the values, so each avoids its worker if another could replace it.
@@ -74,12 +105,11 @@ void SecondTries::follow_detour(Job& job) {
   const auto blocked = std::ranges::find_if(
       tasks, [this](const Task& task) { return task.is_ready() && is_blocked(s_, task); });
   if (blocked == tasks.end()) return detour.blocked_since.reset();
-  // The manager chooses the workers, so only more of them than are too small are sure to help.
-  const auto too_small = std::ranges::count_if(s_.workers.devices(), [&](const Worker& worker) {
-    return worker.online && worker.info.safe_zone &&
-           worker.info.memory_bytes <= detour.memory_bytes;
+  // The manager chooses the workers, so only more of them than are unsuitable are sure to help.
+  const auto unsuitable = std::ranges::count_if(s_.workers.devices(), [&](const Worker& worker) {
+    return worker.online && worker.info.safe_zone && !may_decode(detour, worker);
   });
-  attempts_.request_backup(blocked->key(), std::max(1, static_cast<int>(too_small)));
+  attempts_.request_backup(blocked->key(), std::max(1, static_cast<int>(unsuitable)));
   if (!detour.blocked_since) detour.blocked_since = s_.now.steady;
   if (s_.now.steady - *detour.blocked_since < kRouteTimeout) return;
   detour.blocked_since.reset();

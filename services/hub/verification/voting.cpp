@@ -221,6 +221,10 @@ bool Voting::is_authentic(const WorkerId& worker, const bus::Arrival& arrival) {
 void Voting::on_replica_failed(const WorkerId& worker, const protocol::TaskFailure& failed) {
   Ballot& ballot = *ballots_.find(failed.task);
   Task* task = jobs_.find_task(failed.task);
+  if (task != nullptr && is_outdated_rejection(s_, *task, worker, failed)) {
+    return replicas_.lose(failed.task, worker, outdated_rejection_text(worker, failed),
+                          Cause::failed);
+  }
   // An input that still awaits its verdict may be the cause.
   const auto is_unconfirmed = [&](const protocol::TaskKey& key) {
     return ballots_.is_undecided(key) && !ballots_.at(key).forwarded.empty();
