@@ -132,7 +132,8 @@ void ComputeThread::loop() {
       if (!waits_until_ || Clock::now() < *waits_until_) continue;
       waits_until_.reset();
       post_(Waited{wait_});
-    } else if (const auto* compute = std::get_if<Compute>(&*work)) {
+    } else if (const auto* compute = std::get_if<Compute>(&*work);
+               compute != nullptr && compute->borrowed_bytes == 0) {
       if (compute->is_second) open_or_close_twin(*compute);
       const std::shared_lock computing(work_mutex_);
       dispatching.unlock();
@@ -320,7 +321,8 @@ Result<Blob> ComputeThread::run_shaped(Serial serial, const Blob& file) {
   std::vector<cnn::Tensor> outputs;
   std::string result;
   HYPS_CHECK(beside_network([&]() -> Status {
-    HYPS_TRY(input, partition.stages->decode(file, partition.load.image_bytes));
+    HYPS_TRY(input,
+             partition.stages->decode(file, std::max(partition.load.image_bytes, borrowed_bytes_)));
     return {};
   }));
   HYPS_CHECK(with_network(serial, [&](Runner& runner) -> Status {
@@ -362,8 +364,22 @@ Result<std::vector<std::vector<Output>>> ComputeThread::run(const Compute& compu
 
 // What fails together is computed one by one: whoever is to blame is told alone.
 void ComputeThread::work_on(const Compute& compute) {
+  if (compute.borrowed_bytes > 0) {
+    set_loan(compute.borrowed_bytes);
+    compute_alone(compute, compute.items.front());
+    return set_loan(0);
+  }
   if (compute.items.size() > 1 && compute_together(compute)) return;
   for (const Compute::Item& item : compute.items) compute_alone(compute, item);
+}
+
+void ComputeThread::set_loan(std::int64_t bytes) {
+  borrowed_bytes_ = bytes;
+  for (const auto& [serial, partition] : partitions_) {
+    if (partition.runner)
+      partition.runner->set_image_bytes(std::max(partition.load.image_bytes, bytes));
+  }
+  give_back_unused();
 }
 
 bool ComputeThread::compute_together(const Compute& compute) {

@@ -54,6 +54,7 @@ class ComputeThread final : public Computer {
   [[nodiscard]] engine::WeightList weights_of(Serial serial) const;
   void check_weights();
   void flip_weight();
+  void set_loan(std::int64_t bytes);  // 0 ends it.
   // Reports that the partition's weights have changed, and loads it again.
   Status replace_weights(Serial serial, const std::string& why);
   Status load_anew(Serial serial);
@@ -93,6 +94,7 @@ class ComputeThread final : public Computer {
   std::mutex twin_mutex_;         // Guards the twin's runner.
   std::mutex pairing_mutex_;
   Twin twin_;
+  std::int64_t borrowed_bytes_ = 0;  // As in the running Compute.
   SharedClock clock_;
   image::KeptImages images_;
   Clock::time_point next_drop_;  // When unused images are dropped next.

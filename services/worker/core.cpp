@@ -334,8 +334,20 @@ void Core::on(const ComputeFailed& event) {
   answered(event.task);
   const auto key = key_of_task(event.task);
   if (!key) return;
+  if (event.code == FailureCode::no_memory && raise_loan(*tasks_.find(*key))) return;
   send_results_of(key->job);  // that it has made of the job before
   fail(*key, tasks_.find(*key)->epoch, event.code, event.message);
+}
+
+bool Core::raise_loan(Task& task) {
+  for (const Loan loan : {Loan::spare, Loan::weights}) {
+    if (loan <= task.loan || partitions_.image_bytes(loan) <= partitions_.image_bytes(task.loan))
+      continue;
+    task.loan = loan;
+    task.state = TaskState::ready;
+    return true;
+  }
+  return false;
 }
 
 // Tiles share their weights, so one flipped bit may be found several times in a row.
@@ -541,7 +553,7 @@ void Core::start_second_frame() {
     if (entry.second.state != TaskState::ready) continue;
     if (oldest == nullptr || entry.second.id < oldest->second.id) oldest = &entry;
   }
-  if (oldest == nullptr) return;
+  if (oldest == nullptr || oldest->second.loan != Loan::none) return;
   auto& [key, task] = *oldest;
   Partition* partition = partitions_.next_for(key);
   if (partition != nullptr && partition->state == PartitionState::loaded &&
@@ -605,10 +617,12 @@ Core::Batch Core::batch_of(const Partition& partition) {
   }
   std::sort(batch.begin(), batch.end(),
             [](const auto& a, const auto& b) { return a.second->id < b.second->id; });
+  if (batch.front().second->loan != Loan::none) return {batch.front()};
   // Fused and unfused tasks of a partition cannot share a batch.
   const bool is_fused = protocol::is_fused(batch.front().first.partition);
   std::erase_if(batch, [&](const auto& entry) {
-    return protocol::is_fused(entry.first.partition) != is_fused;
+    return protocol::is_fused(entry.first.partition) != is_fused ||
+           entry.second->loan != Loan::none;
   });
   if (const std::size_t most = most_in_batch(partition); batch.size() > most) batch.resize(most);
   batch.resize(partition.batching.size(ages_of(batch), config_.batch_latency));
@@ -667,7 +681,10 @@ void Core::start_computing(Partition& partition, const Batch& batch) {
   }
   add(partitions_.begin_computing(partition));
   const Needs& needs = partition.needs;
-  if (may_overlap(first, partition)) {
+  const Loan loan = batch.front().second->loan;
+  if (loan != Loan::none) compute.borrowed_bytes = partitions_.image_bytes(loan);
+  add(partitions_.lend_weights(loan == Loan::weights));
+  if (may_overlap(first, partition) && loan == Loan::none) {
     compute.is_second = outstanding_ > 0;
     compute.has_room_for_twin =
         frame_bytes(needs) + needs.weights + needs.activations <= partitions_.spare_bytes();
@@ -686,7 +703,9 @@ void Core::start_computing(Partition& partition, const Batch& batch) {
 // The thread is done with one thing.
 void Core::answered(std::optional<TaskId> task) {
   if (task && frames_.erase(*task) > 0) lend_to_frames();
-  if (--outstanding_ == 0) tasks_.end_computing();
+  if (--outstanding_ > 0) return;
+  tasks_.end_computing();
+  add(partitions_.lend_weights(false));
 }
 
 void Core::lend_to_frames() {

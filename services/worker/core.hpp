@@ -106,6 +106,8 @@ class Core {
   void fail(const protocol::TaskKey& key, Epoch epoch, protocol::FailureCode code,
             const std::string& message);
   void fail_tasks_of(const PartitionKey& partition, const std::string& message);
+  // Lets the task run again with more memory for its image. Returns false if there is no more.
+  bool raise_loan(Task& task);
   void drop_unassigned();
   void report_drops();
   [[nodiscard]] std::optional<protocol::TaskKey> key_of_task(TaskId id);

@@ -170,6 +170,8 @@ struct Compute {  // several of one partition in one go; each answered by Comput
   std::vector<Serial> stages = {};  // For fused tasks: all partitions to run, `serial` among them.
   bool is_second = false;           // It begins while one other fused task is being computed.
   bool has_room_for_twin = false;   // The memory allows a second instance of its network.
+  // If it is not 0, the task runs alone, and its image may take this much memory to be decoded.
+  std::int64_t borrowed_bytes = 0;
 };
 struct Wait {  // answered by Waited, later where other work comes first; a new one replaces it
   std::uint64_t wait = 0;

@@ -260,9 +260,15 @@ std::vector<Partition*> Partitions::victims(std::uint64_t needed_bytes,
   return chosen;
 }
 
-std::int64_t Partitions::image_bytes() const {
+std::int64_t Partitions::image_bytes(Loan loan) {
   constexpr std::uint64_t kAtLeast = std::uint64_t{16} << 20U;
-  return static_cast<std::int64_t>(std::max(budget_.total / 4, kAtLeast));
+  std::uint64_t borrowed = loan == Loan::spare ? spare_bytes() : 0;
+  if (loan == Loan::weights) borrowed = room_for(streaming());
+  return static_cast<std::int64_t>(std::max({budget_.total / 4, kAtLeast, borrowed}));
+}
+
+Effects Partitions::lend_weights(bool is_lent) {
+  return std::exchange(are_weights_lent_, is_lent) == is_lent ? Effects() : retain();
 }
 
 Effects Partitions::load(Partition& partition,
@@ -335,7 +341,7 @@ std::uint64_t Partitions::room_for(const std::vector<Partition*>& streaming) con
 
 Effects Partitions::retain() {
   const auto all = streaming();
-  std::uint64_t room = room_for(all);
+  std::uint64_t room = are_weights_lent_ ? 0 : room_for(all);
   std::uint64_t wanted = 0;
   std::uint64_t window = 0;
   CommonBytes seen;

@@ -12,6 +12,7 @@
 #include "common/cluster/protocol/worker.hpp"
 #include "services/worker/batching.hpp"
 #include "services/worker/events.hpp"
+#include "services/worker/task.hpp"
 
 namespace hyps::worker {
 
@@ -105,6 +106,10 @@ class Partitions {
   Effects retain();
   // Takes memory from the weights if a reserve is about to run, and returns it afterwards.
   Effects begin_computing(Partition& partition);
+  // The memory that an image may take to be decoded.
+  [[nodiscard]] std::int64_t image_bytes(Loan loan = Loan::none);
+  // While their memory is lent to an image, no streamable weights stay resident.
+  Effects lend_weights(bool is_lent);
 
   // For a heartbeat, with the entries that name an arithmetic (common/cluster/protocol/FORMAT.md).
   [[nodiscard]] std::vector<PartitionName> loaded_names() const;
@@ -117,7 +122,6 @@ class Partitions {
 
  private:
   [[nodiscard]] Partition make(const protocol::AssignedPartition& assigned);
-  [[nodiscard]] std::int64_t image_bytes() const;
   [[nodiscard]] std::vector<Partition*> streaming();  // in the order of the Assign
   [[nodiscard]] std::uint64_t room_for(const std::vector<Partition*>& streaming) const;
   [[nodiscard]] std::vector<Partition*> victims(
@@ -129,6 +133,7 @@ class Partitions {
   Serial last_serial_ = 0;
   std::uint64_t uses_ = 0;
   Serial running_reserve_ = 0;
+  bool are_weights_lent_ = false;
 };
 
 }  // namespace hyps::worker

@@ -86,6 +86,7 @@ class RegionRunner final : public Runner {
   }
   void keep_weights(std::size_t bytes) override { executable_->keep_weights(bytes); }
   void prefetch() override { executable_->prefetch(); }
+  void set_image_bytes(std::int64_t bytes) override { image_bytes_ = bytes; }
   void list_weights(engine::WeightList& list) const override { executable_->list_weights(list); }
   [[nodiscard]] std::string arithmetic() const override { return arithmetic_; }
   [[nodiscard]] const std::vector<cnn::Value>& inputs() const override { return inputs_; }
@@ -129,7 +130,7 @@ class RegionRunner final : public Runner {
   const std::unique_ptr<engine::Executable> executable_;
   const std::string arithmetic_;
   const std::shared_ptr<ImageStages> stages_;
-  const std::int64_t image_bytes_;
+  std::int64_t image_bytes_;
   image::KeptImages* const kept_;
 };
 

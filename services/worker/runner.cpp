@@ -110,6 +110,9 @@ class GraphRunner final : public ManifestRunner {
   [[nodiscard]] engine::Footprint footprint() const override { return executable_->footprint(); }
   void keep_weights(std::size_t bytes) override { executable_->keep_weights(bytes); }
   void prefetch() override { executable_->prefetch(); }
+  void set_image_bytes(std::int64_t bytes) override {
+    if (reading_) reading_->image_bytes = bytes;
+  }
   void list_weights(engine::WeightList& list) const override { executable_->list_weights(list); }
   [[nodiscard]] std::string arithmetic() const override { return arithmetic_; }
   [[nodiscard]] std::shared_ptr<ImageStages> image_stages() const override { return stages_; }
@@ -133,7 +136,7 @@ class GraphRunner final : public ManifestRunner {
     return tensors;
   }
 
-  const std::optional<Reading> reading_;
+  std::optional<Reading> reading_;
   std::unique_ptr<engine::Executable> executable_;
   const std::string arithmetic_;
   const std::shared_ptr<ImageStages> stages_;
@@ -160,6 +163,10 @@ class ReusingRunner final : public Runner {
     reusing_->keep_weights(bytes);
   }
   void prefetch() override { reusing_->prefetch(); }
+  void set_image_bytes(std::int64_t bytes) override {
+    plain_->set_image_bytes(bytes);
+    reusing_->set_image_bytes(bytes);
+  }
   void list_weights(engine::WeightList& list) const override {
     plain_->list_weights(list);
     reusing_->list_weights(list);
@@ -250,6 +257,7 @@ class IngestRunner final : public ManifestRunner {
     return data_of(made.tensors);
   }
   [[nodiscard]] engine::Footprint footprint() const override { return {sizeof(*this), 0, 0, 0}; }
+  void set_image_bytes(std::int64_t bytes) override { image_bytes_ = bytes; }
 
  private:
   image::Preprocess settings_;

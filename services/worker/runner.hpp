@@ -32,6 +32,8 @@ class Runner {
   [[nodiscard]] virtual bool gains_from_batches() const { return false; }
   virtual void keep_weights(std::size_t /*bytes*/) {}
   virtual void prefetch() {}
+  // Replaces the `image_bytes` that it was opened with.
+  virtual void set_image_bytes(std::int64_t /*bytes*/) {}
   virtual void list_weights(engine::WeightList& /*list*/) const {}
   [[nodiscard]] virtual const std::vector<cnn::Value>& inputs() const = 0;
   [[nodiscard]] virtual const std::vector<cnn::Value>& outputs() const = 0;

@@ -17,6 +17,9 @@ using Step = protocol::TaskAssignment::Step;
 
 enum class TaskState { receiving, ready, computing, sending };
 
+// What a task borrows to decode a large image: unused memory, or that of the weights too.
+enum class Loan { none, spare, weights };
+
 // A feature map and its digest, taken while it arrived.
 struct Input {
   Blob data;
@@ -39,6 +42,7 @@ struct Task {
   Milliseconds progress{0};       // the last time something came
   bool assigned_once = false;     // its partition was here while the task was
   int overtaken = 0;              // by tasks whose partition was loaded
+  Loan loan = Loan::none;
   std::vector<Output> outputs;
   std::uint64_t compute_us = 0;
   std::uint64_t load_us = 0;
