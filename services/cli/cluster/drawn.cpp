@@ -8,6 +8,8 @@
 #include "common/base/file.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/payload.hpp"
+#include "common/vision/image/region.hpp"
+#include "common/vision/image/shrink.hpp"
 #include "services/cli/cluster/outputs.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/output_files.hpp"
@@ -63,6 +65,26 @@ void add_marks(const ImageResult& result, std::vector<drawing::Mark>& marks) {
   }
 }
 
+// The upright image. One that is too large to be held is reduced, and its marks with it.
+Result<image::Image> canvas_for(const Blob& picture, const image::Rect& seen,
+                                std::vector<drawing::Mark>& marks) {
+  constexpr int kReducedSide = 4096;
+  if (std::int64_t{seen.width} * seen.height <= image::kMaxPixels)
+    return image::decode_upright(picture);
+  const double scale = static_cast<double>(kReducedSide) / std::max(seen.width, seen.height);
+  const auto reduce = [scale](Point& point) { point = {point.x * scale, point.y * scale}; };
+  for (drawing::Mark& mark : marks) {
+    for (Point& corner : mark.outline) reduce(corner);
+    for (std::optional<Point>& keypoint : mark.keypoints) {
+      if (keypoint) reduce(*keypoint);
+    }
+    Box& box = mark.mask.box;
+    for (double* edge : {&box.x1, &box.y1, &box.x2, &box.y2}) *edge *= scale;
+  }
+  HYPS_TRY(std::string reduced, image::shrink(picture, kReducedSide, image::kNoLimit));
+  return image::decode(Blob::of(std::move(reduced)));
+}
+
 }  // namespace
 
 std::vector<drawing::Mark> marks_of(const ImageResult& result) {
@@ -74,13 +96,13 @@ std::vector<drawing::Mark> marks_of(const ImageResult& result) {
 
 Result<std::string> drawn(const Blob& picture, const ImageResult& result,
                           const std::vector<drawing::Mark>& more) {
-  HYPS_TRY(image::Image image, image::decode_upright(picture));
+  HYPS_TRY(const image::Rect seen, image::bounds_of(picture, /*upright=*/true));
   // A model may have been given the picture as it is stored, and so its boxes.
-  if (result.picture && result.picture->width != image.width) {
-    HYPS_TRY(image, image::decode(picture));
-  }
+  const bool is_as_stored = result.picture && result.picture->width != seen.width;
   auto marks = marks_of(result);
   marks.insert(marks.end(), more.begin(), more.end());
+  HYPS_TRY(image::Image image,
+           is_as_stored ? image::decode(picture) : canvas_for(picture, seen, marks));
   drawing::draw(image, marks);
   return image::to_jpeg(image);
 }

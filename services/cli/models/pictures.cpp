@@ -16,6 +16,7 @@
 #include "common/base/text.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/payload.hpp"
+#include "services/cli/models/large_images.hpp"
 #include "services/cli/output/some_names.hpp"
 
 namespace hyps::cli {
@@ -24,7 +25,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kMaxBytes = 16U << 20U;
 constexpr const char* kStandardInput = "-";
 constexpr const char* kFramePrefix = "stdin#";
 
@@ -126,8 +126,8 @@ Result<std::vector<Blob>> read_frames() {
   std::array<char, 64U << 10U> part{};
   while (std::cin.read(part.data(), part.size()) || std::cin.gcount() > 0) {
     bytes.append(part.data(), static_cast<std::size_t>(std::cin.gcount()));
-    if (bytes.size() > kMaxBytes) {
-      return invalid(fmt::format("standard input has more than {} bytes", kMaxBytes));
+    if (bytes.size() > kMaxImageFileBytes) {
+      return invalid(fmt::format("standard input has more than {} bytes", kMaxImageFileBytes));
     }
   }
   return image::split_jpegs(image::without_base64(Blob::of(std::move(bytes))));
@@ -169,12 +169,12 @@ Result<Blob> read_picture(const std::string& path) {
     const auto& frames = standard_input();
     if (!frames) return frames.error();
     for (std::size_t i = 0; i < frames->size(); ++i) {
-      if (path == frame_name(i, frames->size())) return (*frames)[i];
+      if (path == frame_name(i, frames->size())) return fit_for_sending((*frames)[i]);
     }
     return invalid("standard input holds several images; send one");
   }
-  HYPS_TRY(const Blob file, read_file(path, kMaxBytes));
-  return image::without_base64(file);
+  HYPS_TRY(const Blob file, read_file(path, kMaxImageFileBytes));
+  return fit_for_sending(image::without_base64(file));
 }
 
 std::vector<Blob> noise_pictures(int count) {
