@@ -9,9 +9,7 @@
 #define STBI_NO_LINEAR
 #define STBI_NO_SIMD
 #define STBI_NO_FAILURE_STRINGS
-#ifndef __clang_analyzer__
 #define STB_IMAGE_IMPLEMENTATION
-#endif
 #include <stb/stb_image.h>
 
 #include "common/vision/image/byte_order.hpp"
