@@ -96,8 +96,9 @@ class Notifications(unittest.TestCase):
                           part.get_payload(decode=True) for part in form.get_payload()}
         self.add("shed", "/bot1:a?chat_id=2", "--display-name", "*@all")
         self.assertEqual(send("--webhook-format", "gotify")[1],
-                         {"title": "*@all", "message": "this is a test"})
-        _, form = send("--webhook-format", "discord")
+                         {"title": "*@all", "message": "this is a test", "priority": 5})
+        path, form = send("--webhook-format", "discord")
+        self.assertEqual(path, "/bot1:a?chat_id=2&wait=true")
         text = "*@\u200ball: this is a test"
         self.assertEqual(json.loads(form["payload_json"]),
                          {"content": "\\" + text, "allowed_mentions": {"parse": []}})
@@ -106,3 +107,6 @@ class Notifications(unittest.TestCase):
             "/bot1:a/sendPhoto?chat_id=2", {"caption": text.encode(), "photo": form["files[0]"]}))
         self.assertEqual(send("--webhook-picture", "none"),
                          ("/bot1:a/sendMessage?chat_id=2", {"text": text.encode()}))
+        for given, sent in ("/hook", "/hook?wait=true"), ("/hook?wait=false", "/hook?wait=false"):
+            url = f"http://127.0.0.1:{self.server.server_port}{given}"
+            self.assertEqual(send("--webhook-format", "discord", "--webhook", url)[0], sent)

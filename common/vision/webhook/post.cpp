@@ -72,15 +72,27 @@ Post telegram(const Message& message, const std::string& url) {
                  bot + (is_text ? "/sendMessage" : "/sendPhoto") + url.substr(query));
 }
 
+// Without wait=true, Discord reports success even if it fails to save the message.
+std::string with_confirmation(const std::string& url) {
+  const std::string address = url.substr(0, url.find('#'));
+  const std::size_t query = std::min(address.find('?'), address.size());
+  const std::string parameters = address.substr(query);
+  if (parameters.starts_with("?wait=") || parameters.find("&wait=") != std::string::npos)
+    return url;
+  return address + (parameters.empty() ? "?wait=true" : "&wait=true");
+}
+
 Post discord(const Message& message, const std::string& url) {
   const std::string json = dump({{"content", chat_text(message, "\\*_~`|<>#[]-")},
                                  {"allowed_mentions", {{"parse", nlohmann::json::array()}}}});
-  return form_of("payload_json", json, "files[0]", message.jpeg, url);
+  return form_of("payload_json", json, "files[0]", message.jpeg, with_confirmation(url));
 }
 
 Post gotify(const Message& message, const std::string& url) {
+  constexpr int kPriority = 5;  // With the default of 0, Android shows no icon and makes no sound.
   return {{"Content-Type: application/json"},
-          Blob::of(dump({{"title", message.title}, {"message", message.sentence}})),
+          Blob::of(dump(
+              {{"title", message.title}, {"message", message.sentence}, {"priority", kPriority}})),
           url};
 }
 
