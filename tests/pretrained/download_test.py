@@ -149,6 +149,14 @@ class Download(unittest.TestCase):
         self.assertEqual([path for path, _ in self.downloads()],
                          ["/cdn/onnx/model.onnx", "/cdn/onnx/a.data", "/cdn/onnx/other.onnx"])
 
+    def test_it_is_the_second_model_of_run(self):
+        detector = SHAPES.with_name("traffic.onnx")
+        for labels in "", ":car":
+            result = self.site.json("run", detector, STAR, "--then", "hf:me/tiny.v1" + labels)
+            self.assertEqual(list(result["crops"]), ["tiny.v1"])
+        self.assertIn("nothing", self.said("run", detector, STAR, "--then", "hf:me/tiny.v1:nothing",
+                                           fails=True))
+
     def test_it_is_deployed_under_its_name_and_voted_on(self):
         site = start(self.site, 2)
         site.service("voter")

@@ -178,7 +178,10 @@ Result<Step> step_before(const Pipeline& pipeline, std::size_t index,
 std::vector<regions::Crops> crops_of(const protocol::ModelOptions& options) {
   std::vector<regions::Crops> crops;
   for (const std::string& text : options.then) {
-    const std::size_t colon = text.find(':');
+    std::size_t colon = text.find(':');
+    // The colon of hf:OWNER/NAME is part of the model, but a deployed model may be called hf.
+    if (text.starts_with("hf:") && text.find('/') < text.find(':', colon + 1))
+      colon = text.find(':', colon + 1);
     crops.push_back({text.substr(0, colon), {}, {}, options.max_crops});
     if (colon != std::string::npos) crops.back().labels = split(text.substr(colon + 1), ',');
   }

@@ -3,6 +3,7 @@
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
 #include "services/cli/local/scratch_folder.hpp"
+#include "services/cli/models/model_source.hpp"
 
 namespace hyps::cli {
 
@@ -15,7 +16,8 @@ bundle::Stage stage_of(const Model& model) {
 Result<bundle::Stage> load_second_model(regions::Crops crops) {
   ModelFiles files;
   files.model = crops.model;
-  if (!std::filesystem::exists(files.model)) return invalid("there is no such ONNX file");
+  if (!names_repository(files.model) && !std::filesystem::exists(files.model))
+    return invalid("there is no such ONNX file");
   HYPS_TRY(const Model model, load_model(files));
   if (!model.windows.empty()) {
     return invalid("crops cannot have windows; remove that key from " + model.yaml_name);
