@@ -190,7 +190,7 @@ Experiment::Summary Experiment::summary() {
   for (const auto& [partition, workers] : placement()) {
     const auto before = placed_.find(partition);
     if (before == placed_.end() || before->second == workers) continue;
-    summary.moved.push_back(fmt::format("{} {} -> {}", partition, before->second, workers));
+    summary.moved.push_back({partition, before->second, workers});
   }
   return summary;
 }

@@ -52,13 +52,18 @@ class Experiment {
 
   [[nodiscard]] const ChaosTimeline& timeline() const { return timeline_; }
   [[nodiscard]] Nodes& nodes() { return *nodes_; }
+  struct Move {
+    std::string partition;
+    std::string from;  // Both are lists of workers.
+    std::string to;
+  };
   struct Summary {
     ChaosLoad::Counts jobs;
     std::string first_error;
     double pause_before_ms = 0;   // longest between two answers, undisturbed
     double pause_ms = 0;          // and since
     double first_answer_ms = -1;  // to a job that was asked after the first fault
-    std::vector<std::string> moved;
+    std::vector<Move> moved;
     ChaosLoad::Counts once;  // The images that were published once, without a job ID.
     std::vector<std::string> quarantined;
     std::int64_t outvoted = 0;  // Outputs that were proven wrong since the first fault.

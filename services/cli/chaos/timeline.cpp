@@ -12,11 +12,13 @@ constexpr std::size_t kMaxLines = 1000;
 
 }  // namespace
 
-void ChaosTimeline::note(double ms, std::string text) {
+void ChaosTimeline::note(double ms, std::string text) { add({ms, std::move(text)}); }
+
+void ChaosTimeline::add(Line line) {
   if (lines_.size() >= kMaxLines) {
     ++left_out_;
   } else {
-    lines_.push_back({ms, std::move(text)});
+    lines_.push_back(std::move(line));
   }
 }
 
@@ -26,7 +28,7 @@ void ChaosTimeline::take_event(double ms, const reply::JobEvent& event) {
   if (what == protocol::EventKind::stored) return take_stored(ms, event);
   if (what == protocol::EventKind::resumed) {
     ++resumed_;
-    note(ms, fmt::format("resumed    job {}: {}", event.job, event.detail));
+    add({ms, fmt::format("resumed    job {}: {}", event.job, event.detail), true});
   }
   const std::string& detail = event.detail;
   if (what == protocol::EventKind::vote && !event.differ.empty() &&
@@ -41,8 +43,10 @@ void ChaosTimeline::take_event(double ms, const reply::JobEvent& event) {
 void ChaosTimeline::take_recovered(double ms, const reply::JobEvent& event) {
   ++recovered_;
   taken_back_.emplace(Place(event.job, event.partition), ms);
-  note(ms, fmt::format("recovered  {} of job {} from {}: {}", event.partition, event.job,
-                       event.worker.empty() ? "its replicas" : event.worker, event.detail));
+  add({ms,
+       fmt::format("recovered  {} of job {} from {}: {}", event.partition, event.job,
+                   event.worker.empty() ? "its replicas" : event.worker, event.detail),
+       true});
 }
 
 void ChaosTimeline::take_stored(double ms, const reply::JobEvent& event) {
@@ -51,8 +55,10 @@ void ChaosTimeline::take_stored(double ms, const reply::JobEvent& event) {
   const double took_ms = ms - place->second;
   taken_back_.erase(place);
   longest_recovery_ms_ = std::max(longest_recovery_ms_, took_ms);
-  note(ms, fmt::format("stored     {} of job {}, computed by {}, {:.1f} ms after it was taken back",
-                       event.partition, event.job, event.worker, took_ms));
+  add({ms,
+       fmt::format("stored     {} of job {}, computed by {}, {:.1f} ms after it was taken back",
+                   event.partition, event.job, event.worker, took_ms),
+       true});
 }
 
 // The first word about a node tells nothing but how it was.

@@ -22,6 +22,7 @@ class ChaosTimeline {
   struct Line {
     double ms = 0;
     std::string text;
+    bool is_routine = false;  // It concerns one job's recovery, which the totals include.
   };
   [[nodiscard]] const std::vector<Line>& lines() const { return lines_; }
   [[nodiscard]] std::size_t left_out() const { return left_out_; }
@@ -34,6 +35,7 @@ class ChaosTimeline {
  private:
   using Place = std::pair<std::string, std::string>;  // job, partition
 
+  void add(Line line);
   void take_recovered(double ms, const reply::JobEvent& event);
   void take_stored(double ms, const reply::JobEvent& event);
 

@@ -48,6 +48,10 @@ nlohmann::json json_of(Experiment& experiment, const Experiment::Summary& s) {
   for (const auto& line : timeline.lines()) {
     lines.push_back({{"ms", line.ms - begin_of(timeline)}, {"text", line.text}});
   }
+  std::vector<std::string> moved;
+  moved.reserve(s.moved.size());
+  for (const auto& move : s.moved)
+    moved.push_back(fmt::format("{} {} -> {}", move.partition, move.from, move.to));
   return {{"timeline", lines},
           {"accepted", s.jobs.accepted},
           {"answered", s.jobs.answered},
@@ -67,7 +71,7 @@ nlohmann::json json_of(Experiment& experiment, const Experiment::Summary& s) {
             {"wrong", s.once.wrong}}},
           {"outvoted", s.outvoted},
           {"quarantined", s.quarantined},
-          {"moved", s.moved}};
+          {"moved", moved}};
 }
 
 std::string text_of(Experiment& experiment, const Experiment::Summary& s, bool has_jobs) {
@@ -75,27 +79,30 @@ std::string text_of(Experiment& experiment, const Experiment::Summary& s, bool h
   std::string out;
   const double begin = begin_of(timeline);
   for (const auto& line : timeline.lines()) {
-    out += fmt::format("{:>9.1f} ms  {}\n", line.ms - begin, line.text);
+    if (!line.is_routine) out += fmt::format("{:>9.1f} ms  {}\n", line.ms - begin, line.text);
   }
   if (timeline.left_out() > 0) out += fmt::format("… and {} more\n", timeline.left_out());
-  out += fmt::format("\npartitions  {} taken back", timeline.recovered());
-  if (timeline.recovered() > 0) {
-    out += fmt::format(", recomputed within {:.1f} ms", timeline.longest_recovery_ms());
+  const std::size_t tasks = timeline.recovered();
+  out += tasks == 0 ? "\nrecovered   no task had to run again"
+                    : fmt::format("\nrecovered   {} interrupted task{} ran again within {:.1f} ms",
+                                  tasks, tasks == 1 ? "" : "s", timeline.longest_recovery_ms());
+  if (const std::size_t jobs = timeline.resumed(); jobs > 0)
+    out += fmt::format("\nresumed     {} job{} from the hub's disk", jobs, jobs == 1 ? "" : "s");
+  for (const auto& move : s.moved) {
+    out += fmt::format("\nmoved       {} was on {}, and is now on {}", move.partition,
+                       move.from.empty() ? "no worker" : move.from,
+                       move.to.empty() ? "no worker" : move.to);
   }
-  if (timeline.resumed() > 0) out += fmt::format("; {} jobs resumed", timeline.resumed());
-  out += "\nmoved       " + std::string(s.moved.empty() ? "nothing" : "");
-  for (const std::string& move : s.moved) out += (&move == &s.moved[0] ? "" : ", ") + move;
   if (s.outvoted > 0 || !s.quarantined.empty()) {
-    out +=
-        fmt::format("\nvotes       {} wrong outputs were caught; quarantined: {}{}", s.outvoted,
-                    fmt::join(s.quarantined, ", "), s.quarantined.empty() ? "nobody any more" : "");
+    out += fmt::format("\nvotes       {} wrong outputs were caught; quarantined: {}{}", s.outvoted,
+                       fmt::join(s.quarantined, ", "), s.quarantined.empty() ? "none" : "");
   }
   if (!has_jobs) return out + "\n";
   out += fmt::format(
       "\nanswers     longest pause {:.1f} ms, compared with {:.1f} ms before the first fault",
       s.pause_ms, s.pause_before_ms);
   if (s.first_answer_ms >= 0) {
-    out += fmt::format("; the first new job finished {:.1f} ms after the first fault",
+    out += fmt::format("\n            the first new job finished {:.1f} ms after the first fault",
                        s.first_answer_ms);
   }
   out += fmt::format("\nsent once   {} images, {} lost, {} failed, {} wrong", s.once.asked,
@@ -285,7 +292,7 @@ void add_chaos(Cli& cli) {
       "Examples:\n  hyps chaos kill w2\n  hyps chaos pause hub --seconds 5\n  hyps chaos slow w1 "
       "--percent 5 --seconds 20\n  hyps chaos corrupt w1\n  hyps chaos --every 2 --for 30\n  hyps "
       "chaos heal\nThe command "
-      "sends jobs meanwhile, and compares each result with the one before the fault.\nThe exit "
+      "sends jobs meanwhile, and compares each result with the one before\nthe fault. The exit "
       "code is 0 if every job got the correct result.");
   cli.when_given(verb, [&cli, options] { return run_random(cli, *options); });
 }

@@ -65,6 +65,15 @@ TEST_F(Chaos, KillsAWorkerWhosePartitionsMoveAndStartsItAgain) {
   EXPECT_TRUE(says(back, "w2 is online")) << back;
 }
 
+TEST_F(Chaos, CountsRecoveredJobsInsteadOfListingThem) {
+  const Outcome outcome = hyps({"chaos", "kill", "w1", "--jobs", "64", "--watch", "1"});
+  EXPECT_EQ(outcome.code, 0) << outcome.errors;
+  EXPECT_THAT(outcome.output, HasSubstr("w1 killed"));
+  EXPECT_THAT(outcome.output, HasSubstr("\nrecovered   "));
+  EXPECT_THAT(outcome.output, HasSubstr(" was on w1, and is now on "));
+  EXPECT_THAT(outcome.output, testing::Not(HasSubstr(" of job ")));
+}
+
 TEST_F(Chaos, PausesAndSlowsAndKillsWhatComesBackByItself) {
   EXPECT_TRUE(says(chaos({"pause", "hub", "--seconds", "0.5", "--watch", "0"}), "hub resumed"));
   EXPECT_TRUE(says(chaos({"slow", "w1", "--percent", "20", "--seconds", "0.5", "--watch", "0"}),

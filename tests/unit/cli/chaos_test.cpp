@@ -98,6 +98,7 @@ TEST(Timeline, TellsWhatWasTakenBackAndComputedAfterAll) {
   timeline.take_event(35, event("stored", "w2"));
   ASSERT_EQ(timeline.lines().size(), 2U);
   EXPECT_THAT(timeline.lines()[1].text, testing::HasSubstr("computed by w2, 25.0 ms"));
+  EXPECT_TRUE(timeline.lines()[0].is_routine && timeline.lines()[1].is_routine);
   EXPECT_EQ(timeline.recovered(), 1U);
   EXPECT_DOUBLE_EQ(timeline.longest_recovery_ms(), 25);
 }
