@@ -31,7 +31,7 @@ install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION /usr/share/doc/hyps RENA
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME hyps)
 set(CPACK_PACKAGE_CONTACT "the authors of hyps <hyps@localhost>")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "a convolutional network on a handful of small devices")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "run vision models on a handful of small devices")
 set(CPACK_SET_DESTDIR ON)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_PACKAGE_VERSION ${PROJECT_VERSION}+deb${HYPS_PACKAGE})

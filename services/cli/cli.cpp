@@ -82,24 +82,27 @@ static int run_command_in(int argc, char** argv) {
       .option("--broker", &cli.broker,
               "HOST:PORT of the cluster's MQTT broker [$HYPS_BROKER, the last `hyps up`, "
               "that of `hyps init` or `join`, 127.0.0.1:1883]")
-      .check([](const std::string& text) {
-        const auto address = find_broker(text);
-        return address.ok() ? std::string() : address.error().message;
-      });
+      .check(
+          [](const std::string& text) {
+            const auto address = find_broker(text);
+            return address.ok() ? std::string() : address.error().message;
+          },
+          "ADDRESS");
   cli.arguments.global_options();  // --broker may stand behind the verb
   cli.arguments.footer(
-      "Run `hyps COMMAND --help` for a command's options and an example.\n\nExit codes: 0 success, "
-      "1 bad result, 2 wrong usage, 3 not found, 4 invalid input,\n5 unreachable or timed out, 6 "
-      "out of capacity, 7 system error.\nTo log in with a password, set HYPS_BROKER_USERNAME and "
-      "HYPS_BROKER_PASSWORD.\nTo use a certificate, pass --broker mqtts://HOST:8883 and set "
+      "Run `hyps help COMMAND` for a command's options and an example.\n\n"
+      "Exit codes: 0 success, 1 bad result, 2 wrong usage, 3 not found,\n"
+      "4 invalid input, 5 unreachable or timed out, 6 out of capacity, 7 system error.\n"
+      "To log in with a password, set HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD.\n"
+      "To use a certificate, pass --broker mqtts://HOST:8883 and set\n"
       "HYPS_BROKER_CERTIFICATE.");
   for (auto* add :
-       {add_up,          add_deploy,     add_infer,  add_get,    add_describe, add_watch,
-        add_logs,        add_replay,     add_cancel, add_drain,  add_models,   add_remove,
-        add_backup,      add_chaos,      add_init,   add_join,   add_leave,    add_inspect,
-        add_plan,        add_partition,  add_run,    add_verify, add_bench,    add_profile,
-        add_make_model,  add_certs,      add_camera, add_setup,  add_key,      add_login,
-        add_accelerator, add_completion, add_manual}) {
+       {add_up,     add_models,  add_deploy,     add_infer,      add_status,    add_watch,
+        add_help,   add_get,     add_describe,   add_logs,       add_camera,    add_accelerator,
+        add_remove, add_setup,   add_init,       add_join,       add_leave,     add_certs,
+        add_login,  add_key,     add_replay,     add_cancel,     add_drain,     add_backup,
+        add_chaos,  add_run,     add_inspect,    add_plan,       add_partition, add_verify,
+        add_bench,  add_profile, add_make_model, add_completion, add_manual}) {
     add(cli);
   }
   arrange_help(cli.arguments);

@@ -22,7 +22,7 @@ enum ExitCode : int {
 int exit_code_of(ErrorKind kind);
 
 struct Cli {
-  Arguments arguments{"hyps: a convolutional network on a handful of small devices"};
+  Arguments arguments{"hyps: run vision models on a handful of small devices"};
   std::string broker;            // HOST:PORT or empty
   std::string format = "table";  // or "json"
   // Set by the verb that was given; returns the exit code.
@@ -53,6 +53,7 @@ void add_leave(Cli& cli);
 void add_deploy(Cli& cli);
 void add_remove(Cli& cli);
 void add_infer(Cli& cli);
+void add_status(Cli& cli);
 void add_get(Cli& cli);
 void add_describe(Cli& cli);
 void add_logs(Cli& cli);
@@ -70,6 +71,7 @@ void add_profile(Cli& cli);
 void add_models(Cli& cli);
 void add_watch(Cli& cli);
 void add_chaos(Cli& cli);
+void add_help(Cli& cli);
 void add_completion(Cli& cli);
 void add_manual(Cli& cli);
 

@@ -3,15 +3,42 @@
 namespace hyps::cli {
 
 void arrange_help(const Arguments& hyps) {
-  hyps.group("Set up a cluster", {"up", "init", "join", "leave", "certs", "login", "key"});
-  hyps.group("Run models",
-             {"deploy", "infer", "camera", "accelerator", "models", "remove", "export", "apply"});
-  hyps.group("Inspect a cluster", {"get", "describe", "watch", "logs"});
+  hyps.group("Get started", {"up", "models", "deploy", "infer", "status", "watch", "help"});
+  hyps.group("Inspect a cluster", {"get", "describe", "logs"});
+  hyps.group("Manage models and cameras", {"camera", "accelerator", "remove", "export", "apply"});
+  hyps.group("Set up a permanent cluster", {"init", "join", "leave", "certs", "login", "key"});
   hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
   hyps.group("Work with model files",
-             {"inspect", "plan", "partition", "run", "verify", "bench", "profile", "make-model"});
+             {"run", "inspect", "plan", "partition", "verify", "bench", "profile", "make-model"});
   hyps.group("Shell support", {"completion", "manual"});
 
+  hyps.list_first("up", {"--workers", "--memory", "--port", "--dir"});
+  hyps.list_first("deploy", {"--name", "--labels", "--preprocess", "--input", "--fast", "--keep",
+                             "--objective", "--replicas"});
+  hyps.list_first("infer", {"-o", "--model", "--recursive", "--save", "--top", "--draw"});
+  hyps.list_first("get", {"-o", "--model", "--failed"});
+  hyps.list_first("run", {"-o", "--top", "--draw", "--labels", "--preprocess"});
+  hyps.list_first("plan",
+                  {"--workers", "--memory", "--objective", "--cluster", "--explain", "--svg"});
+  hyps.list_first("partition", {"--output", "--workers", "--memory"});
+  hyps.list_first("verify", {"--input", "--expected", "--threshold"});
+  for (const char* path : {"camera add", "camera set"})
+    hyps.list_first(path, {"--model", "--fps", "--only", "--webhook", "--zone", "--line"});
+
+  hyps.name_values("FILE", {"--labels", "--preprocess", "--save", "--coco", "--svg", "--chart",
+                            "--trace", "--expected", "--known", "--broker-settings"});
+  hyps.name_values("FOLDER", {"--dir", "--folder", "--draw", "--identity", "--gateway-identity"});
+  hyps.name_values("PATH", {"--output", "--calibrate"});
+  hyps.name_values("NAME", {"--name", "--model", "--camera", "--worker", "--source", "--project",
+                            "--of", "--on", "--as", "--host", "--display-name", "--recheck"});
+  hyps.name_values("LABELS", {"--only", "--label", "--webhook-labels"});
+  hyps.name_values("ADDRESS", {"--parent", "--webhook"});
+  hyps.name_values("PATTERN", {"--include", "--exclude"});
+  hyps.name_values("TIME", {"--since", "--until"});
+  hyps.name_values("BYTES", {"--memory"});
+
+  hyps.example("help", "hyps help deploy");
+  hyps.example("status", "hyps status");
   hyps.example("up", "hyps up --workers 3");
   hyps.example("deploy", "hyps deploy yolox-nano --keep newest");
   hyps.example("infer", "hyps infer photo.jpg --draw out");
@@ -36,7 +63,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("inspect", "hyps inspect model.onnx");
   hyps.example("plan", "hyps plan model.onnx --workers 4 --memory 256M");
   hyps.example("partition", "hyps partition model.onnx --memory 100M -o parts");
-  hyps.example("run", "hyps run model.onnx --input photo.jpg");
+  hyps.example("run", "hyps run model.onnx photo.jpg");
   hyps.example("verify", "hyps verify model.onnx test_data_set_0 --threshold 5M");
   hyps.example("bench", "hyps bench model.onnx --steps");
   hyps.example("profile", "hyps profile --worker w1");

@@ -26,7 +26,7 @@ SESSIONS = ["guest-session", "operator-session"]
 
 # They use only the files and processes of the machine on which they run.
 LOCAL = ["up", "init", "join", "leave", "models", "inspect", "partition", "run", "verify", "bench",
-         "make-model", "completion", "manual", "certs init", "certs issue", "certs revoke",
+         "make-model", "completion", "manual", "help", "certs init", "certs issue", "certs revoke",
          "certs apply", "certs upgrade", "certs acl", "certs topics", "chaos heal", "chaos corrupt"]
 # Each command's arguments, and a command with which the operator prepares it. ME is the role.
 COMMANDS = {
@@ -34,7 +34,8 @@ COMMANDS = {
                                       "partitions", "votes", "status", "incidents")},
     "get checkpoints": "JOB", "get checkpoints --save": "JOB --dir ME",
     "get output": "JOB --dir ME", "describe worker": "w1", "describe model": "det",
-    "describe job": "JOB", "watch": "", "logs": "JOB", "infer": "in.jpg --model det",
+    "describe job": "JOB", "watch": "", "status": "",
+    "logs": "JOB", "infer": "in.jpg --model det",
     "replay": "JOB", "cancel": "--model idle", "drain": "w1 --undo", "backup": "ME",
     "plan": "det.onnx --cluster", "profile": "--worker w1 --probes 30 --threads 1 --dir profiles",
     "deploy": "det.onnx --name m-ME", "remove": ("m-ME", "deploy det.onnx --name m-ME"),
@@ -97,8 +98,9 @@ class Permissions(unittest.TestCase):
     def commands_below(self, *words):
         text = self.site.hyps(*words, "--help")
         verbs = re.findall(r"(?m)^  ([a-z][a-z-]+)  +[A-Z]", text)
-        if choices := re.search(r"(?m)^  what TEXT:\{(.*?)\}", text):
-            verbs = [] if words[0] in LOCAL else choices[1].split(",")
+        if re.search(r"(?m)^  WHAT ", text):
+            choices = self.site.hyps("completion", "words", "--", *words, "").split()
+            verbs = [] if words[0] in LOCAL else choices
             return [(*words, one) for one in verbs] or [words]
         return [found for verb in verbs for found in self.commands_below(*words, verb)] or [words]
 

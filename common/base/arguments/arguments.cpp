@@ -1,10 +1,16 @@
 #include "common/base/arguments/arguments.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <sstream>
+
+#include "common/base/arguments/spelling.hpp"
+#include "common/base/printable.hpp"
+#include "common/base/text.hpp"
 
 namespace hyps {
 
@@ -12,50 +18,15 @@ namespace {
 
 constexpr int kUsage = 2;
 constexpr int kNotFound = 3;
-
-std::string no_such_verb(const CLI::App& app, const std::string& word) {
-  std::string text = "there is no command '" + word + "'; there are:";
-  for (const CLI::App* verb : app.get_subcommands({})) text += " " + verb->get_name();
-  return text;
-}
-
-// What CLI11 found wrong, and the exit code for it. Help and version are no errors.
-int tell(const CLI::App& app, const CLI::ParseError& error) {
-  const auto say = [&](const std::string& what) {
-    const std::string program = std::filesystem::path(app.get_name()).filename();
-    std::fprintf(stderr, "%s: %s\n", program.c_str(), what.c_str());
-  };
-  if (error.get_name() == "FileError") {
-    say(error.what());
-    return kNotFound;
-  }
-  const CLI::App* last = &app;
-  while (!last->get_subcommands().empty()) last = last->get_subcommands().front();
-  const auto words = app.remaining(true);
-  if (error.get_name() == "RequiredError" && last->get_require_subcommand_min() > 0) {
-    if (words.empty()) {
-      std::fputs(app.help().c_str(), stderr);
-      return kUsage;
-    }
-    if (!words[0].starts_with("-")) {
-      say(no_such_verb(*last, words[0]));
-      return kUsage;
-    }
-  }
-  return app.exit(error) == 0 ? 0 : kUsage;
-}
-
-std::vector<std::string> split(const std::string& text, char separator) {
-  std::vector<std::string> parts;
-  std::istringstream in(text);
-  for (std::string part; std::getline(in, part, separator);) parts.push_back(part);
-  return parts;
-}
+constexpr const char* kDefaultVerbGroup = "Commands";
 
 // From the help's "TEXT:{table,json}", "INT:INT in [1 - 9]" or "TEXT:FILE".
 void read_kind(const std::string& type, Word& word) {
   const std::size_t colon = type.find(':');
   word.kind = type.substr(0, colon);
+  if (word.kind == "INT" || word.kind == "UINT") word.kind = "N";
+  if (word.kind == "FLOAT") word.kind = "NUMBER";
+  if (word.kind == "TEXT") word.kind = "VALUE";
   if (colon == std::string::npos) return;
   const std::string values = type.substr(colon + 1);
   const std::size_t range = values.find(" in [");
@@ -63,6 +34,7 @@ void read_kind(const std::string& type, Word& word) {
     word.choices = split(values.substr(1, values.size() - 2), ',');
   } else if (range != std::string::npos) {
     word.range = values.substr(range + 5, values.size() - range - 6);
+    word.range.replace(word.range.find(" - "), 3, " to ");
   } else {
     word.kind = values;
   }
@@ -78,20 +50,114 @@ Word word_of(const CLI::Option& option) {
   word.usual = option.get_default_str();
   word.required = option.get_required();
   word.repeats = option.get_items_expected_max() > 1;
+  if (option.get_group() != CLI::OptionDefaults().get_group()) word.group = option.get_group();
   return word;
 }
 
 Grammar grammar_of(const CLI::App& app) {
-  Grammar grammar{app.get_name(), app.get_description(), app.get_footer(), {}, {}};
+  Grammar grammar{app.get_name(), app.get_description(), app.get_footer(), {}, {}, {}};
+  if (app.get_group() != kDefaultVerbGroup) grammar.group = app.get_group();
+  grammar.requires_verb = app.get_require_subcommand_min() > 0;
   for (const CLI::Option* option : app.get_options()) {
     if (!option->get_group().empty()) grammar.words.push_back(word_of(*option));
   }
-  std::stable_partition(grammar.words.begin(), grammar.words.end(),
-                        [](const Word& word) { return !word.is_option(); });
+  std::ranges::stable_sort(grammar.words, {}, [](const Word& word) {
+    return std::pair(word.is_option(), word.group != kCommonOptions);
+  });
   for (const CLI::App* verb : app.get_subcommands({})) {
     if (!verb->get_group().empty()) grammar.verbs.push_back(grammar_of(*verb));
   }
   return grammar;
+}
+
+// The error for a word that no option or argument has taken.
+std::string unexpected_word_text(const CLI::App& app, const std::string& path,
+                                 const std::string& typed) {
+  if (!typed.starts_with('-')) {
+    const Grammar verb = grammar_of(app);
+    return verb.verbs.empty() ? "'" + typed + "' is one argument too many."
+                              : unknown_command_text(verb, path, typed);
+  }
+  std::vector<std::string> names;
+  for (const CLI::App* level = &app; level != nullptr; level = level->get_parent()) {
+    for (const Word& word : grammar_of(*level).words) {
+      if (word.is_option() && std::ranges::count(names, word.title()) == 0)
+        names.push_back(word.title());
+    }
+  }
+  const std::string name = typed.substr(0, typed.find('='));
+  return "there is no option '" + name + "'." + suggestion_for(name, names);
+}
+
+// Rewrites those of CLI11's messages that use its own terms.
+std::string reworded(const Grammar& verb, const CLI::ParseError& error) {
+  std::string text = error.what();
+  for (const Word& word : verb.words) {
+    const std::string& name = word.names.back();
+    if (text == name + " is required") {
+      if (word.choices.empty()) return word.title() + " is missing.";
+      return fmt::format("choose one of: {}.", fmt::join(word.choices, ", "));
+    }
+    if (text.starts_with("Could not convert: " + name + " = ") && !word.kind.empty())
+      return name + (word.kind == "N" ? " needs a whole number." : " needs a number.");
+  }
+  if (error.get_name() != "ArgumentMismatch") return text;
+  const std::string option = text.substr(0, text.find(':'));
+  if (text.ends_with(" missing")) return option + " needs a value.";
+  return text.find("At Most 1 ") == std::string::npos ? text : option + " may be given only once.";
+}
+
+// Prints the help, the version or what is wrong, and returns the exit code.
+int tell(const CLI::App& app, const CLI::ParseError& error) {
+  if (error.get_name() == "CallForVersion") return app.exit(error);
+  const std::string program = std::filesystem::path(app.get_name()).filename();
+  if (error.get_name() == "FileError") {
+    fmt::print(stderr, "{}: {}\n", program, printable(error.what()));
+    return kNotFound;
+  }
+  std::string path = program;
+  const CLI::App* last = &app;
+  while (!last->get_subcommands().empty()) {
+    last = last->get_subcommands().front();
+    path += " " + last->get_name();
+  }
+  const Grammar verb = grammar_of(*last);
+  std::vector<std::string> unexpected = app.remaining(true);
+  std::erase(unexpected, "--");
+  if (error.get_name() == "CallForHelp") {
+    std::fputs(help_text(verb, path).c_str(), stdout);
+    if (!verb.verbs.empty() && !unexpected.empty()) {
+      fmt::print(stderr, "\n{}: {}\n", program,
+                 printable(unexpected_word_text(*last, path, unexpected[0])));
+    }
+    return 0;
+  }
+  if (error.get_name() == "RequiredError" && verb.requires_verb && unexpected.empty()) {
+    std::fputs(help_text(verb, path).c_str(), stderr);
+    return kUsage;
+  }
+  // A mistyped word comes first, because it often causes the other errors.
+  const std::string problem =
+      unexpected.empty() ? reworded(verb, error) : unexpected_word_text(*last, path, unexpected[0]);
+  fmt::print(stderr, "{}: {}\n{}Run `{} --help` for more.\n", program, printable(problem, "\n"),
+             usage_text(verb, path), path);
+  return kUsage;
+}
+
+template <typename Number>
+CLI::Validator range_check(Number low, Number high) {
+  const CLI::Range range(low, high);
+  const auto problem = [=](std::string& text) {
+    return range(text).empty() ? ""
+                               : fmt::format("'{}' is not a {}number from {} to {}.", text,
+                                             std::is_integral_v<Number> ? "whole " : "", low, high);
+  };
+  return {problem, range.get_description()};
+}
+
+CLI::App* verb_at(CLI::App* app, const std::string& path) {
+  for (const std::string& name : split(path, ' ')) app = app->get_subcommand(name);
+  return app;
 }
 
 }  // namespace
@@ -99,16 +165,24 @@ Grammar grammar_of(const CLI::App& app) {
 Option Option::required() const { return Option(option_->required()); }
 Option Option::show_default() const { return Option(option_->capture_default_str()); }
 Option Option::between(int low, int high) const {
-  return Option(option_->check(CLI::Range(low, high)));
+  return Option(option_->check(range_check(low, high)));
 }
 Option Option::between(std::size_t low, std::size_t high) const {
-  return Option(option_->check(CLI::Range(low, high)));
+  return Option(option_->check(range_check(low, high)));
 }
 Option Option::between(double low, double high) const {
-  return Option(option_->check(CLI::Range(low, high)));
+  return Option(option_->check(range_check(low, high)));
 }
 Option Option::one_of(const std::vector<std::string>& words) const {
-  return Option(option_->check(CLI::IsMember(words)));
+  const auto problem = [words, is_positional = option_->get_positional()](std::string& text) {
+    if (std::ranges::count(words, text) > 0) return std::string();
+    const auto other = std::ranges::find(words, text, singular_or_plural);
+    if (!is_positional || other == words.end()) return unknown_choice_text(text, words);
+    text = *other;
+    return std::string();
+  };
+  return Option(
+      option_->transform(CLI::Validator(problem, fmt::format("{{{}}}", fmt::join(words, ",")))));
 }
 Option Option::existing_path(const std::string& exempt_prefix) const {
   return check(
@@ -156,13 +230,14 @@ void Arguments::flag(const std::string& names, bool* place, const std::string& s
 Arguments Arguments::verb(const std::string& name, const std::string& summary) const {
   app_->require_subcommand(static_cast<int>(app_->get_require_subcommand_min()), 1);
   // The whole command line lives as long as one of its verbs is spoken of.
-  return Arguments({app_, app_->add_subcommand(name, summary)});
+  CLI::App* added = app_->add_subcommand(name, summary);
+  return Arguments({app_, added->group(kDefaultVerbGroup)->alias(singular_or_plural(name))});
 }
 
 void Arguments::require_verb() const { app_->require_subcommand(1); }
 void Arguments::global_options() const { app_->fallthrough(); }
 void Arguments::version(const std::string& text) const {
-  app_->set_version_flag("--version", text);
+  app_->set_version_flag("--version", text)->description("Print the version");
 }
 void Arguments::footer(const std::string& text) const { app_->footer(text); }
 
@@ -177,9 +252,20 @@ void Arguments::group(const std::string& heading, const std::vector<std::string>
 }
 
 void Arguments::example(const std::string& path, const std::string& command) const {
-  CLI::App* verb = app_.get();
-  for (const std::string& name : split(path, ' ')) verb = verb->get_subcommand(name);
-  verb->footer("Example:\n  " + command);
+  verb_at(app_.get(), path)->footer("Example:\n  " + command);
+}
+
+void Arguments::list_first(const std::string& path, const std::vector<std::string>& names) const {
+  Arguments({app_, verb_at(app_.get(), path)}).group(kCommonOptions, names);
+}
+
+void Arguments::name_values(const std::string& kind, const std::vector<std::string>& names) const {
+  for (const std::string& name : names) {
+    CLI::Option* found = app_->get_option_no_throw(name);
+    if (found != nullptr && found->get_type_name() == "TEXT") found->type_name(kind);
+  }
+  for (CLI::App* below : app_->get_subcommands({}))
+    Arguments({app_, below}).name_values(kind, names);
 }
 
 void Arguments::check(std::function<std::string()> problem) const {

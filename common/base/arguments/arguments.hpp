@@ -32,6 +32,7 @@ class Option {
   Option between(int low, int high) const;
   Option between(std::size_t low, std::size_t high) const;
   Option between(double low, double high) const;
+  // A positional argument also accepts the singular or plural of each word.
   Option one_of(const std::vector<std::string>& words) const;
   Option existing_path(const std::string& exempt_prefix = {}) const;
   // `problem` returns what is wrong with a value, "" if nothing is; `kind` names such values.
@@ -62,7 +63,7 @@ class Arguments {
   Option option(const Word& word, const std::function<std::string(const std::string&)>& take) const;
   void flag(const std::string& names, bool* place, const std::string& summary) const;
 
-  // A command line has one of its verbs at most.
+  // A command line has one of its verbs at most. Its singular or plural is accepted too.
   Arguments verb(const std::string& name, const std::string& summary) const;
   void require_verb() const;
   void global_options() const;  // those said of this one are taken behind its verbs too
@@ -72,6 +73,10 @@ class Arguments {
   void group(const std::string& heading, const std::vector<std::string>& names) const;
   // Ends the help of the verb at this path, such as "certs issue", with an example.
   void example(const std::string& path, const std::string& command) const;
+  // Lists these options first in the help of the verb at this path.
+  void list_first(const std::string& path, const std::vector<std::string>& names) const;
+  // Gives the text values of these options a name such as FILE, here and in all verbs below.
+  void name_values(const std::string& kind, const std::vector<std::string>& names) const;
 
   // What is wrong with values that do not go together, "" if nothing is.
   void check(std::function<std::string()> problem) const;

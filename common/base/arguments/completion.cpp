@@ -9,7 +9,8 @@ namespace {
 bool separates(const std::string& word) { return word == "=" || word == ":"; }
 
 bool may_be_file(const Word& word) {
-  return word.choices.empty() && (word.kind == "TEXT" || word.kind == "FILE");
+  return word.choices.empty() && (word.kind == "VALUE" || word.kind == "FILE" ||
+                                  word.kind == "FOLDER" || word.kind == "PATH");
 }
 
 // Where one is on a command line, after each of its words.
@@ -26,7 +27,7 @@ class Reader {
       is_inside_ = false;
     } else if (word.starts_with("-") && word != "-") {
       awaited_ = option(word);
-    } else if (const Grammar* verb = this->verb(word)) {
+    } else if (const Grammar* verb = here_->find_verb(word)) {
       here_ = verb;
       options_.push_back(verb);
       places_ = 0;
@@ -69,12 +70,6 @@ class Reader {
       }
     }
     return nullptr;
-  }
-  [[nodiscard]] const Grammar* verb(const std::string& name) const {
-    const auto& verbs = here_->verbs;
-    const auto found = std::find_if(verbs.begin(), verbs.end(),
-                                    [&](const Grammar& verb) { return verb.name == name; });
-    return found == verbs.end() ? nullptr : &*found;
   }
   // The word that stands by itself and is next.
   [[nodiscard]] const Word* place() const {

@@ -399,8 +399,12 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   }
   HYPS_TRY(const auto ready, wait_until_ready(*client, name, options.timeout_s,
                                               cnn::cost_of(model.graph).weight_bytes));
-  fmt::print("{} is ready: {} partitions; publish images to hyps/{}/input\n", name,
-             ready.partitions, name);
+  constexpr std::int64_t kUnsplitPartitions = 3;  // They are ingest, the network and report.
+  fmt::print("{} is ready: {}; publish images to hyps/{}/input\n", name,
+             ready.partitions == kUnsplitPartitions
+                 ? "it is not split"
+                 : fmt::format("{} partitions", ready.partitions),
+             name);
   (void)std::fflush(stdout);
   print_advice(*client);
   if (options.fast.is_on) {

@@ -38,6 +38,8 @@ class Inference {
   Result<int> run() {
     HYPS_TRY(const CocoIds ids, CocoIds::read(options_.annotations));
     HYPS_TRY(Texts files, prepare());
+    for (const std::string& file : files)
+      printer_.expect_name(file.size() + (is_video(file) ? std::string_view("#10000").size() : 0));
     frames_.emplace(std::move(files), options_.fps);
     HYPS_CHECK(send_all());
     if (events_) HYPS_CHECK(events_->print(cli_, *client_, frame_names_, frame_results_));

@@ -44,7 +44,8 @@ SettingTable settings_of(PipelineOptions& pipeline) {
               "image, to find small objects: COLUMNSxROWS such as 3x2, auto or none [as in the "
               "model's YAML]"),
       Setting("then", &pipeline.then, "MODEL[:LABEL,...]: run this model on each detected object, "
-              "or on those with these labels. deploy takes a deployed model, and run an ONNX file"),
+              "or on those with these labels. deploy takes a deployed model, and run a file or "
+              "hf:OWNER/NAME"),
       Setting("max_crops", &pipeline.max_crops, "Most objects of an image that each --then model "
               "sees").between(1, partition::kMaxRegions)};
 }

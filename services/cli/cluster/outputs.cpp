@@ -151,6 +151,11 @@ Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& j
   fmt::print("{}",
              cli.json() ? json{{reply::Checkpoint::kList, *all}}.dump(2) + "\n" : shown(*all));
   flush_output();
+  if (!cli.json() &&
+      std::ranges::count(*all, partition::kPictureTensor, &reply::Checkpoint::tensor) > 0) {
+    fmt::print(stderr, "{} records the image's size, and its place in the network's input.\n",
+               partition::kPictureTensor);
+  }
   if (all->empty()) {
     fmt::print(stderr,
                "The job has stored no feature map. That needs durability, and either a split model "

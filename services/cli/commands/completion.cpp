@@ -1,8 +1,10 @@
-// hyps completion, hyps manual: the command line tells what it takes, to shells and to people.
+// hyps help, completion, manual: the command line tells what it takes, to shells and to people.
 #include <fmt/format.h>
 
 #include <memory>
 
+#include "common/base/arguments/spelling.hpp"
+#include "common/base/printable.hpp"
 #include "services/cli/cli.hpp"
 
 namespace hyps::cli {
@@ -25,12 +27,40 @@ struct CompletionOptions {
 };
 
 int print_words(const Arguments& arguments, const std::vector<std::string>& typed) {
-  const Completion found = complete(arguments.grammar(), typed);
+  const bool follows_help = typed.size() > 1 && typed.front() == "help";
+  const Completion found =
+      complete(arguments.grammar(), {typed.begin() + (follows_help ? 1 : 0), typed.end()});
   for (const std::string& word : found.words) fmt::print("{}\n", word);
   return found.words.empty() && !found.files ? kNotFound : kOk;
 }
 
+int print_help(const Grammar& program, const std::vector<std::string>& words) {
+  const Grammar* verb = &program;
+  std::string path = "hyps";
+  for (const std::string& word : words) {
+    if (verb->verbs.empty()) break;  // The rest are arguments, as in `hyps help get workers`.
+    const Grammar* below = verb->find_verb(word);
+    if (below == nullptr) {
+      fmt::print(stderr, "hyps: {}\nRun `{} --help` for more.\n",
+                 printable(unknown_command_text(*verb, path, word)), path);
+      return kUsage;
+    }
+    verb = below;
+    path += " " + verb->name;
+  }
+  fmt::print("{}", help_text(*verb, path));
+  return kOk;
+}
+
 }  // namespace
+
+void add_help(Cli& cli) {
+  auto words = std::make_shared<std::vector<std::string>>();
+  const Arguments verb = cli.add_verb("help", "Show a command's options and an example", false);
+  verb.option("command", words.get(), "The command, such as `deploy` or `camera add`");
+  cli.when_given(
+      verb, [&cli, words]() -> Result<int> { return print_help(cli.arguments.grammar(), *words); });
+}
 
 void add_completion(Cli& cli) {
   auto options = std::make_shared<CompletionOptions>();

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "common/base/file.hpp"
+#include "common/base/printable.hpp"
 #include "common/cluster/service/options.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/plan/partition/regions.hpp"
@@ -15,7 +16,6 @@
 #include "services/cli/cluster/job_beside_plan.hpp"
 #include "services/cli/models/cut_options.hpp"
 #include "services/cli/output/described.hpp"
-#include "services/cli/output/findings.hpp"
 #include "services/cli/output/lists.hpp"
 #include "services/cli/output/output_files.hpp"
 
@@ -29,14 +29,6 @@ struct DescribeOptions {
   std::string svg;
   std::string model_file;
 };
-
-std::string reputation_text(const reply::Reputation& reputation) {
-  return fmt::format("{:<18} {} votes agreed, {} in a row; {} wrong results{}\n", "reputation",
-                     reputation.agreements, reputation.agreements_in_a_row, reputation.lies,
-                     reputation.quarantined
-                         ? "; in quarantine: its votes do not count until ten in a row agree"
-                         : "");
-}
 
 // Who runs each partition of the plan, from `get partitions`.
 std::vector<std::string> workers_of(const partition::Plan& plan,
@@ -69,7 +61,9 @@ Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions
     json["guesses"] =
         notice ? *notice
                : "some settings are a guess; `hyps inspect` on the model's file names them";
-  fmt::print("{}", cli.json() ? json.dump(2) + "\n" : plain_text(json));
+  fmt::print("{}", cli.json() ? json.dump(2) + "\n" : page_of(model));
+  if (!cli.json() && json.contains("guesses"))
+    fmt::print("\n{}\n", printable(text_in(json, "guesses"), "\n"));
   if (cli.json() || model.plan_json.empty()) return kOk;
   HYPS_TRY(auto plan, partition::plan_from_json(model.plan_json.dump()));
   if (!model.requested || model.requested->all_replicas.value_or(true))
@@ -95,17 +89,17 @@ Result<int> run(const Cli& cli, const DescribeOptions& options) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const Json json, client->query(options.what, options.name));
   if (options.what == "model") return describe_model(cli, *client, options, json);
-  fmt::print("{}", cli.json() ? json.dump(2) + "\n" : plain_text(json));
-  if (cli.json()) return kOk;
+  if (cli.json()) {
+    fmt::print("{}\n", json.dump(2));
+    return kOk;
+  }
   if (options.what == "worker") {
     HYPS_TRY(const auto worker, reply::read<reply::Worker>(json));
-    fmt::print("{}", reputation_text(worker.reputation));
+    fmt::print("{}", page_of(worker));
     return kOk;
   }
   HYPS_TRY(const auto job, reply::read<reply::JobDetails>(json));
-  if (job.state == protocol::JobState::done && job.answer.is_object())
-    fmt::print("{:<18} {}\n", "answer", in_one_line(findings_in(job.answer, 0)));
-  fmt::print("\n{}", timeline_text(job.timeline));
+  fmt::print("{}\n{}", page_of(job), timeline_text(job.timeline));
   HYPS_TRY(const std::string forecast, forecast_of_job(*client, job, options.model_file));
   fmt::print("{}", forecast);
   if (!options.svg.empty()) HYPS_CHECK(draw_job(*client, job, options.svg));
@@ -121,7 +115,7 @@ void add_describe(Cli& cli) {
   verb.option("what", &options->what, "Kind of object")
       .required()
       .one_of({"worker", "model", "job"});
-  verb.option("name", &options->name, "Name").required();
+  verb.option("name", &options->name, "The worker's or model's name, or the job's ID").required();
   verb.option("--model-file", &options->model_file,
               "The job's MODEL.onnx, to predict times from the workers' profiles (`hyps profile`)")
       .existing_path();

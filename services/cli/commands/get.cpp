@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "common/base/arguments/spelling.hpp"
 #include "common/base/units.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
@@ -52,9 +53,12 @@ std::string problem_of(const Cli& cli, const GetOptions& options) {
   if (options.save && !wants_checkpoints)
     return "--save applies only to checkpoints: hyps get checkpoints JOB --save";
   if ((wants_output || wants_checkpoints) != options.job.empty()) return "";
-  return options.job.empty() ? "a job ID is required: hyps get " + options.what + " JOB"
-                             : "only `hyps get output JOB` and `hyps get checkpoints JOB` take a "
-                               "name; for details, use `hyps describe`";
+  if (options.job.empty()) return "a job ID is required: hyps get " + options.what + " JOB";
+  if (options.what == "workers" || options.what == "models" || options.what == "jobs") {
+    return fmt::format("`hyps get {}` lists all of them. Did you mean `hyps describe {} {}`?",
+                       options.what, singular_or_plural(options.what), options.job);
+  }
+  return "only `hyps get output JOB` and `hyps get checkpoints JOB` take a name";
 }
 
 Result<int> run(const Cli& cli, const GetOptions& options) {
@@ -81,6 +85,15 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
 }
 
 }  // namespace
+
+void add_status(Cli& cli) {
+  const Arguments verb = cli.add_verb("status", "Show the state of the cluster", true);
+  cli.when_given(verb, [&cli] {
+    GetOptions options;
+    options.what = "status";
+    return run(cli, options);
+  });
+}
 
 void add_get(Cli& cli) {
   auto options = std::make_shared<GetOptions>();

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "common/base/arguments/spelling.hpp"
+
 namespace hyps::cli {
 namespace {
 
@@ -38,6 +40,7 @@ void add_options(const Arguments& verb, const SettingTable& table, const std::st
     }
     const Option option = verb.option(word_for(row), [row](const std::string& text) {
       const Status status = row.set(or_zero(row, text));
+      if (!status && !row.choices.empty()) return unknown_choice_text(text, row.choices);
       return problem_in(status ? row.check_range() : status);
     });
     if (!row.option.starts_with('-')) option.required();

@@ -38,6 +38,7 @@ struct RunOptions {
   ModelFiles files;
   PipelineOptions pipeline;
   FastOptions fast;
+  std::string image;
   std::string output;
   int threads = 0;
   std::string engine = "auto";
@@ -73,8 +74,8 @@ Status write_outputs(const std::string& path, const FolderResult& result) {
 Error nothing_to_run_on() {
   return {
       ErrorKind::invalid,
-      "an input is required: --input FILE, a JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy "
-      "or .npz"};
+      "an input is required: hyps run MODEL IMAGE, with a JPEG, PNG, WebP, HEIC, PPM, TensorProto "
+      "(.pb), .npy or .npz"};
 }
 
 Result<FolderResult> run_fast(const Model& model, const bundle::Fast& fast, int top,
@@ -233,18 +234,23 @@ Result<int> run(const Cli& cli, const RunOptions& options) {
 
 void add_run(Cli& cli) {
   auto options = std::make_shared<RunOptions>();
-  const Arguments verb =
-      cli.add_verb("run", "Run a model or a folder of partitions in one process", true);
+  const Arguments verb = cli.add_verb("run", "Run a model on an image, without a cluster", true);
   verb.option("model", &options->files.model,
               "MODEL.onnx, a folder with a model or from `hyps partition`, or "
               "hf:OWNER/NAME[@REVISION] from Hugging Face")
       .required()
       .existing_path("hf:");
-  add_options(
-      verb, input_settings(
-                options->files,
-                "FILE to run on: JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy, or .npz with "
-                "an array for each input"));
+  verb.option("image", &options->image,
+              "JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy, or .npz with an array for each "
+              "input")
+      .existing_path()
+      .check([](const std::string& path) {
+        std::error_code ignored;
+        return std::filesystem::is_regular_file(path, ignored)
+                   ? ""
+                   : "this must be one file; `hyps infer` takes folders.";
+      });
+  add_options(verb, input_settings(options->files, "FILE to run on, in place of IMAGE"));
   verb.option("--output", &options->output,
               "Write the output to this .npy or .pb, or all outputs to this .npz");
   verb.option("--threads", &options->threads, "Number of threads; 0 uses the whole CPU quota")
@@ -260,7 +266,10 @@ void add_run(Cli& cli) {
   add_options(verb, settings_of(options->fast));
   add_options(verb, settings_of(options->pipeline));
   options->files.as_sent = true;
-  cli.when_given(verb, [&cli, options] { return run(cli, *options); });
+  cli.when_given(verb, [&cli, options] {
+    if (!options->image.empty()) options->files.inputs.push_back(options->image);
+    return run(cli, *options);
+  });
 }
 
 }  // namespace hyps::cli

@@ -229,10 +229,25 @@ Status wait_until_up(const Cli& cli, Children& children, const UpOptions& option
                   log_text(children, options, hub, children.last_words_of(hub)))};
 }
 
-void print_dashboards(const std::vector<Ports>& nodes) {
-  if (nodes.size() == 1) return fmt::print("Dashboard: http://127.0.0.1:{}\n", nodes[0].http);
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
+// Scripts read the lines "page" and "http", so only a terminal gets the short form.
+void print_addresses(const std::vector<Ports>& nodes, const fs::path& folder) {
+  const bool is_short = ::isatty(STDOUT_FILENO) == 1;
+  const Ports& ports = nodes.front();
+  if (nodes.size() == 1) {
+    fmt::print("Dashboard{}: http://127.0.0.1:{}\n", is_short ? " and HTTP API" : "", ports.http);
+  }
+  for (std::size_t i = 0; nodes.size() > 1 && i < nodes.size(); ++i) {
     fmt::print("Dashboard and HTTP API of c{}: http://127.0.0.1:{}\n", i + 1, nodes[i].http);
+  }
+  fmt::print("\n");
+  if (!page_folder().empty()) {
+    fmt::print("page     http://127.0.0.1:{}{}\n", ports.page,
+               is_short ? " (the dashboard without its actions)" : "");
+  }
+  if (!is_short) fmt::print("http     http://127.0.0.1:{}\n", ports.http);
+  fmt::print("metrics  http://127.0.0.1:{}/metrics\n", ports.metrics);
+  if (const auto inner = read_file(folder / "mosquitto/inner-ports", 100); inner && !is_short) {
+    fmt::print("internal 127.0.0.1:{} (behind the WebSocket proxy)\n", inner->text());
   }
 }
 
@@ -263,14 +278,7 @@ Result<int> run(Cli& cli, const UpOptions& options) {
   cli.broker = broker_list(nodes);
   ClusterNote note(cli.broker, children.pids());  // a command that is typed now waits for it
   HYPS_CHECK(wait_until_up(cli, children, options, ports));
-  print_dashboards(nodes);
-  fmt::print("\n");
-  if (!page_folder().empty()) fmt::print("page     http://127.0.0.1:{}\n", ports.page);
-  fmt::print("http     http://127.0.0.1:{}\n", ports.http);
-  fmt::print("metrics  http://127.0.0.1:{}/metrics\n", ports.metrics);
-  if (const auto inner = read_file(folder / "mosquitto/inner-ports", 100)) {
-    fmt::print("internal 127.0.0.1:{} (behind the WebSocket proxy)\n", inner->text());
-  }
+  print_addresses(nodes, folder);
   fmt::print(
       "broker   {}\ndata     {}{}\nlogs     {}\nworkers  {} with {} and {} thread(s) each\n"
       "pids     ",

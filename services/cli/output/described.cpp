@@ -2,44 +2,132 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <ctime>
-#include <nlohmann/json.hpp>
 
 #include "common/base/printable.hpp"
+#include "common/base/wrap.hpp"
+#include "services/cli/output/findings.hpp"
+#include "services/cli/output/lists.hpp"
 
 namespace hyps::cli {
 
 namespace {
 
-// "2026-03-01 18:30:00", here; "-" for never.
+// A fact without a text is left out.
+std::string fact(const char* label, const std::string& text) {
+  return text.empty() ? "" : wrapped(fmt::format("{:<12}", label), printable(text));
+}
+
+std::string headline(const char* kind, const std::string& name, const std::string& state) {
+  return printable(fmt::format("{} {}: {}", kind, name, state)) + "\n\n";
+}
+
+// "2026-03-01 18:30:00", here; empty for never.
 std::string time_text(std::int64_t unix_ms) {
-  if (unix_ms <= 0) return "-";
+  if (unix_ms <= 0) return "";
   return fmt::format("{:%Y-%m-%d %H:%M:%S}",
                      fmt::localtime(static_cast<std::time_t>(unix_ms / 1000)));
 }
 
+std::string speed_fact(const reply::Worker& worker) {
+  if (worker.gflops <= 0) return "";
+  std::string text = fmt::format("{:.1f} GFLOP/s", worker.gflops);
+  if (worker.slowdown > 1.05) text += fmt::format(", slowed {:.1f} times", worker.slowdown);
+  return fact("speed", text);
+}
+
+std::string link_fact(const reply::Worker& worker) {
+  Texts parts;
+  for (const auto& [rate, way] : {std::pair(worker.link_in_bytes_per_s, "in"),
+                                  std::pair(worker.link_out_bytes_per_s, "out")}) {
+    if (rate > 0)
+      parts.push_back(fmt::format("{:.1f} Mbit/s {}", static_cast<double>(rate) * 8e-6, way));
+  }
+  if (worker.round_trip_ms > 0)
+    parts.push_back(fmt::format("{:.2f} ms for a round trip", worker.round_trip_ms));
+  return fact("link", fmt::to_string(fmt::join(parts, ", ")));
+}
+
+std::string partitions_fact(const reply::Worker& worker) {
+  Texts parts = worker.assigned;
+  for (std::string& part : parts) {
+    if (std::ranges::count(worker.loaded, part) == 0) part += " (not loaded)";
+  }
+  return fact("partitions", parts.empty() ? "none" : fmt::to_string(fmt::join(parts, ", ")));
+}
+
+std::string reputation_fact(const reply::Reputation& votes) {
+  std::string text = fmt::format("{} votes agreed, {} in a row; {} wrong results", votes.agreements,
+                                 votes.agreements_in_a_row, votes.lies);
+  if (votes.quarantined) {
+    text += fmt::format("; its votes do not count until {} in a row agree",
+                        votes.agreements_needed.value_or(10));
+  }
+  return fact("reputation", text);
+}
+
 }  // namespace
 
-std::string plain_text(const nlohmann::json& object) {
-  constexpr std::string_view kTime = "_unix_ms";
-  std::string out;
-  for (const auto& [key, value] : object.items()) {
-    if (value.is_object() || value.is_null()) continue;
-    if (value.is_array() && !value.empty() && !value.front().is_string()) continue;
-    if (key.ends_with(kTime) && value.is_number()) {
-      out += fmt::format("{:<18} {}\n", key.substr(0, key.size() - kTime.size()),
-                         time_text(value.get<std::int64_t>()));
-    } else if (value.is_string()) {
-      out += fmt::format("{:<18} {}\n", key, printable(value.get<std::string>()));
-    } else if (value.is_array()) {
-      for (const auto& item : value)
-        out += fmt::format("{:<18} {}\n", key, printable(item.get<std::string>()));
-    } else {
-      out += fmt::format("{:<18} {}\n", key, value.dump());
-    }
-  }
-  return out;
+std::string page_of(const reply::Worker& worker) {
+  std::string page = headline("Worker", worker.id, worker_state(worker));
+  page += fact("problem", worker.problem);
+  page += fact("zone", worker.is_safe() ? "safe, so it may see images and results" : worker.zone);
+  page += fact("processor", fmt::format("{} core{}, {}", worker.cores, worker.cores == 1 ? "" : "s",
+                                        worker.isa));
+  page += speed_fact(worker);
+  page += fact("memory", memory_text(worker) + " in use");
+  page += link_fact(worker);
+  page += fact("sources", fmt::to_string(fmt::join(worker.sources, ", ")));
+  page += partitions_fact(worker);
+  page += fact("tasks", fmt::format("{} in progress, {} done", worker.tasks, worker.done));
+  page += reputation_fact(worker.reputation);
+  if (worker.weight_faults > 0)
+    page += fact("faults", fmt::format("{} found in its loaded weights", worker.weight_faults));
+  return page;
+}
+
+std::string page_of(const reply::ModelDetails& model) {
+  std::string page =
+      headline("Model", model.name, model.degraded ? "degraded" : enum_name(model.state));
+  page += fact("problem", model.problem);
+  if (!model.replaces.empty()) page += fact("update", "the previous version is still serving");
+  std::string jobs = fmt::format("{} running, {} waiting, {} done, {} failed", model.jobs_running,
+                                 model.jobs_waiting, model.jobs_done, model.jobs_failed);
+  if (model.jobs_superseded > 0) jobs += fmt::format(", {} superseded", model.jobs_superseded);
+  page += fact("jobs", jobs);
+  page += fact("objective", model.objective);
+  page += fact("precision",
+               fmt::format("{}, with {} weights",
+                           model.fast ? "the fastest that is accurate (--fast)" : model.precision,
+                           model.weights == "half" ? "fp16" : "unchanged"));
+  page += fact("keep", model.keep == "newest" ? "only the newest waiting image of each source"
+                                              : "all images");
+  page += fact("durability", model.durability == "none" ? "none, so a crash loses open jobs"
+                                                        : "full, so jobs are stored on disk");
+  page += fact("windows", model.windows);
+  return page + fact("then", fmt::to_string(fmt::join(model.then, "; ")));
+}
+
+std::string page_of(const reply::JobDetails& job) {
+  std::string state = enum_name(job.state);
+  if (job.is_done() && job.latency_ms) state += fmt::format(" in {} ms", *job.latency_ms);
+  std::string page = headline("Job", job.job, state);
+  if (job.is_done() && job.answer.is_object())
+    page += fact("answer", in_one_line(findings_in(job.answer, 0)));
+  page += fact("error", job.error);
+  for (const std::string& reason : job.waits_for) page += fact("waits for", reason);
+  page += fact("replaced by", job.superseded_by);
+  page += fact("model", job.model);
+  page += fact("image", job.name);
+  page += fact("source", job.source);
+  page += fact("accepted", time_text(job.accepted_unix_ms));
+  page += fact("finished", time_text(job.finished_unix_ms.value_or(0)));
+  page += fact("progress", fmt::format("{} of {} partitions, {} votes, {} recoveries", job.stored,
+                                       job.partitions, job.votes, job.recoveries));
+  page += fact("story", job.story);
+  return page + fact("input", job.input_kept ? "kept for `hyps replay`" : "not kept");
 }
 
 }  // namespace hyps::cli

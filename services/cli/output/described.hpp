@@ -1,12 +1,14 @@
-// An object of the hub's JSON, for people.
+// The pages of `hyps describe`. They leave internal details to -o json.
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
 #include <string>
+
+#include "common/api/replies/replies.hpp"
 
 namespace hyps::cli {
 
-// "key: value" lines; nested objects are left to -o json.
-std::string plain_text(const nlohmann::json& object);
+std::string page_of(const reply::Worker& worker);
+std::string page_of(const reply::ModelDetails& model);
+std::string page_of(const reply::JobDetails& job);
 
 }  // namespace hyps::cli

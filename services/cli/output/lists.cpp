@@ -5,8 +5,8 @@
 
 #include "common/api/replies/story.hpp"
 #include "common/base/printable.hpp"
-#include "common/base/text.hpp"
 #include "common/base/units.hpp"
+#include "common/base/wrap.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/table.hpp"
@@ -21,12 +21,6 @@ std::string or_dash(std::string value) { return value.empty() ? "-" : value; }
 std::string names(const Texts& list) { return or_dash(fmt::format("{}", fmt::join(list, ", "))); }
 std::string size_text(std::uint64_t bytes) {
   return format_bytes(static_cast<std::int64_t>(bytes));
-}
-
-std::string worker_state(const reply::Worker& worker) {
-  if (!worker.online) return "offline";
-  if (worker.draining) return "draining";
-  return worker.reputation.quarantined ? "quarantined" : "online";
 }
 
 std::string shown(const reply::Votes& votes) {
@@ -66,13 +60,6 @@ std::string shown(const std::vector<reply::Model>& models) {
                m.problem + (m.replaces.empty() ? "" : "; the previous version is serving")});
   }
   return table.text();
-}
-
-// Of a list's entry: the best of it, or why there is none.
-std::string answer_text(const reply::Job& job) {
-  const auto best = read_result(job.best);
-  if (!best || best->is(ImageResult::Kind::tensors)) return job.error;
-  return in_one_line(findings_of(*best, 3));
 }
 
 // The hub's texts may hold control characters.
@@ -188,6 +175,22 @@ std::string refusals_text(const std::map<std::string, std::int64_t>& refused) {
 
 }  // namespace
 
+std::string worker_state(const reply::Worker& worker) {
+  if (!worker.online) return "offline";
+  if (worker.draining) return "draining";
+  return worker.reputation.quarantined ? "quarantined" : "online";
+}
+
+std::string memory_text(const reply::Worker& worker) {
+  return size_text(worker.resident_bytes) + " of " + size_text(worker.memory_bytes);
+}
+
+std::string answer_text(const reply::Job& job) {
+  const auto best = read_result(job.best);
+  if (!best || best->is(ImageResult::Kind::tensors)) return job.error;
+  return in_one_line(findings_of(*best, 3));
+}
+
 std::string as_words(std::string name) {
   std::ranges::replace(name, '_', ' ');
   return name;
@@ -252,14 +255,9 @@ std::string shown(const std::vector<reply::Incident>& incidents) {
   constexpr std::size_t kWidth = 79;
   std::string out = incidents.empty() ? "No incidents.\n" : "";
   for (const auto& one : incidents) {
-    std::string line = fmt::format("{:%m-%d %T} ", fmt::localtime(one.unix_ms / 1000));
-    const std::string indent(line.size(), ' ');
     const std::string job = one.jobs.empty() ? "" : " See job " + one.jobs[0] + ".";
-    for (const std::string& word : split((one.story.empty() ? one.text : one.story) + job, ' ')) {
-      if (line.size() + word.size() >= kWidth) out += row_text("{}", std::exchange(line, indent));
-      line += " " + word;
-    }
-    out += row_text("{}", line);
+    out += wrapped(fmt::format("{:%m-%d %T}  ", fmt::localtime(one.unix_ms / 1000)),
+                   printable((one.story.empty() ? one.text : one.story) + job), kWidth);
   }
   return out;
 }

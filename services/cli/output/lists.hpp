@@ -11,6 +11,11 @@ std::string shown(const std::vector<reply::Verdict>& verdicts);
 std::string shown(const std::vector<reply::Checkpoint>& checkpoints);
 std::string shown(const std::vector<reply::Incident>& incidents);
 
+std::string worker_state(const reply::Worker& worker);
+std::string memory_text(const reply::Worker& worker);  // For example "1.0 MB of 4.0 MB".
+// The job's best findings, or why it has none.
+std::string answer_text(const reply::Job& job);
+
 // Turns "set_aside" into "set aside".
 std::string as_words(std::string name);
 std::string shown(const reply::ClusterStatus& status);

@@ -40,7 +40,19 @@ void ResultPrinter::add(const Json& result, const reply::Outcome& outcome) {
   }
 }
 
+// More rows will follow, and they must not move the columns.
 void ResultPrinter::flush() {
+  if (count_ > 0) {
+    table_.reserve("IMAGE", name_length_);
+    table_.reserve("ANSWER", std::string_view("Staffordshire terrier").size());
+    table_.reserve("BOX", std::string_view("1920,1080 1920,1080").size());
+    table_.reserve("MS", std::string_view("60000.0").size());
+    table_.reserve("TIME", std::string_view("3600.000 s").size());
+  }
+  print_rows();
+}
+
+void ResultPrinter::print_rows() {
   if (!is_json_ && count_ > 0)
     fmt::print("{}", table_.take_text({"TIME", "PROBABILITY", "BOX", "THEN"}));
   flush_output();
@@ -48,7 +60,7 @@ void ResultPrinter::flush() {
 
 void ResultPrinter::finish() {
   if (is_json_) fmt::print("{}]\n", count_ == 0 ? "[" : "\n");
-  flush();
+  print_rows();
 }
 
 }  // namespace hyps::cli

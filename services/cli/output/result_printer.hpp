@@ -10,16 +10,20 @@ class ResultPrinter {
  public:
   ResultPrinter(bool is_json, int top) : is_json_(is_json), top_(top) {}
 
+  void expect_name(std::size_t length) { name_length_ = std::max(name_length_, length); }
   // REQUIRES: the result has its "image".
   void add(const Json& result, const reply::Outcome& outcome);
   void flush();  // Rows wait for this, so that their columns are aligned.
   void finish();
 
  private:
+  void print_rows();
+
   const bool is_json_;
   const int top_;
   Table table_{{"IMAGE", "ANSWER", "SCORE", "PROBABILITY", "BOX", "THEN", "MS", "JOB", "TIME", ""}};
   std::size_t count_ = 0;
+  std::size_t name_length_ = 0;
 };
 
 }  // namespace hyps::cli

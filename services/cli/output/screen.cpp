@@ -12,13 +12,19 @@ namespace {
 struct Part {
   std::vector<std::string> lines;
   std::size_t left_out = 0;
+  std::size_t preferred_lines = 0;
 
   [[nodiscard]] std::size_t rows() const { return lines.size() + (left_out > 0 ? 1 : 0); }
+  [[nodiscard]] bool can_shrink() const { return lines.size() > 2; }  // A head and a row remain.
+  [[nodiscard]] std::pair<bool, std::ptrdiff_t> surplus() const {
+    return {can_shrink(), std::ssize(lines) - static_cast<std::ptrdiff_t>(preferred_lines)};
+  }
 };
 
-Part part_of(const std::string& table) {
+Part part_of(const ScreenPart& given) {
   Part part;
-  std::istringstream text(table);
+  part.preferred_lines = given.preferred_lines;
+  std::istringstream text(given.table);
   for (std::string line; std::getline(text, line);) part.lines.push_back(line);
   return part;
 }
@@ -35,29 +41,30 @@ std::string cut(const std::string& line, std::size_t columns) {
 
 }  // namespace
 
-std::string fitted(const std::vector<std::string>& tables, const ScreenSize& size) {
+std::string fitted(const std::vector<ScreenPart>& tables, const ScreenSize& size) {
   std::vector<Part> parts;
   std::size_t rows = 0;
-  for (const std::string& table : tables) {
+  for (const ScreenPart& table : tables) {
     parts.push_back(part_of(table));
     rows += parts.back().rows() + (parts.size() > 1 ? 1 : 0);
   }
   while (rows > size.rows) {
-    const auto longest = std::max_element(
-        parts.begin(), parts.end(),
-        [](const Part& a, const Part& b) { return a.lines.size() < b.lines.size(); });
-    if (longest->lines.size() <= 2) break;  // a head and a row each
+    const auto longest = std::ranges::max_element(parts, {}, &Part::surplus);
+    if (!longest->can_shrink()) break;
     rows -= longest->rows();
     longest->lines.pop_back();
     ++longest->left_out;
     rows += longest->rows();
   }
-  std::string text;
+  std::vector<std::string> lines;
   for (const Part& part : parts) {
-    if (!text.empty()) text += '\n';
-    for (const std::string& line : part.lines) text += cut(line, size.columns) + '\n';
-    if (part.left_out > 0) text += fmt::format("… {} more\n", part.left_out);
+    if (!lines.empty()) lines.emplace_back();
+    lines.insert(lines.end(), part.lines.begin(), part.lines.end());
+    if (part.left_out > 0) lines.push_back(fmt::format("… {} more", part.left_out));
   }
+  lines.resize(std::min(lines.size(), size.rows));
+  std::string text;
+  for (const std::string& line : lines) text += cut(line, size.columns) + '\n';
   return text;
 }
 

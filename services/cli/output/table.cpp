@@ -49,11 +49,26 @@ std::string Table::take_text(const std::vector<std::string>& optional) {
   for (const auto& row : part.rows_) {
     for (std::size_t i = 0; i < row.size(); ++i) {
       std::size_t& known = widths_[part.rows_[0][i]];
-      known = std::max(known, width(row[i]));
+      known = std::max({known, width(row[i]), reserved_[part.rows_[0][i]]});
     }
   }
+  for (std::size_t i = 0; part.rows_.size() > 1 && i < part.rows_[0].size(); ++i)
+    is_right_.emplace(part.rows_[0][i], part.is_right(i));
+  part.widths_ = widths_;
   const std::string all = part.text();
   return all.substr(has_header ? all.find('\n') + 1 : 0);
+}
+
+void Table::reserve(const std::string& column, std::size_t characters) {
+  reserved_[column] = std::max(reserved_[column], characters);
+}
+
+bool Table::is_right(std::size_t column) const {
+  if (const auto known = is_right_.find(rows_[0][column]); known != is_right_.end())
+    return known->second;
+  return rows_.size() > 1 && std::all_of(rows_.begin() + 1, rows_.end(), [column](const auto& row) {
+           return is_number(row[column]);
+         });
 }
 
 std::string Table::text() const {
@@ -61,12 +76,10 @@ std::string Table::text() const {
   std::vector<std::size_t> widths;
   for (const std::string& name : rows_.front())
     widths.push_back(widths_.contains(name) ? widths_.at(name) : 0);
-  std::vector<bool> right(columns, rows_.size() > 1);
-  for (std::size_t row = 0; row < rows_.size(); ++row) {
-    for (std::size_t column = 0; column < columns; ++column) {
-      widths[column] = std::max(widths[column], width(rows_[row][column]));
-      if (row > 0 && !is_number(rows_[row][column])) right[column] = false;
-    }
+  std::vector<bool> right(columns);
+  for (std::size_t column = 0; column < columns; ++column) {
+    right[column] = is_right(column);
+    for (const auto& row : rows_) widths[column] = std::max(widths[column], width(row[column]));
   }
   std::string out;
   for (const auto& row : rows_) {

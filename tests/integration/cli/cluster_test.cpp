@@ -38,6 +38,23 @@ TEST_F(Talking, EveryListIsATableAndJson) {
   EXPECT_EQ(cluster_.hyps({"watch"}).code, 0) << "one picture when piped";
 }
 
+TEST_F(Talking, StatusAndBothSingularAndPluralWork) {
+  EXPECT_EQ(parsed({"status", "-o", "json"}).at("workers_online"), 2);
+  EXPECT_THAT(cluster_.hyps({"status"}).output, HasSubstr("shapes: ready"));
+  EXPECT_EQ(parsed({"get", "worker", "-o", "json"}).at("workers").size(), 2U);
+  EXPECT_THAT(cluster_.hyps({"describe", "workers", "w1"}).output, HasSubstr("Worker w1: online"));
+  EXPECT_THAT(cluster_.hyps({"describe", "models", "shapes"}).output,
+              HasSubstr("Model shapes: ready"));
+}
+
+TEST_F(Talking, CheckpointsExplainTheTensorThatIsNotInTheModel) {
+  expect_still_answering();
+  const Outcome outcome = cluster_.hyps({"get", "checkpoints", "good-0"});
+  EXPECT_THAT(outcome.output, HasSubstr("@picture"));
+  EXPECT_THAT(outcome.errors, HasSubstr("@picture records the image's size"));
+  EXPECT_EQ(cluster_.hyps({"get", "checkpoints", "good-0", "-o", "json"}).errors, "");
+}
+
 TEST_F(Talking, OneThingIsDescribedAndAJobHasItsTimeline) {
   expect_still_answering();
   EXPECT_EQ(parsed({"describe", "worker", "w1", "-o", "json"}).at("id"), "w1");
@@ -170,6 +187,7 @@ TEST_F(Roomy, PlansAreTriedOnTheClusterAndLeaveNothingThere) {
   const Outcome deployed = cluster_.hyps(
       {"deploy", shapes, "--name", "pinned", "--strategy", "device", "--tiers", "w2,w1"});
   ASSERT_EQ(deployed.code, 0) << deployed.errors;
+  EXPECT_THAT(deployed.output, HasSubstr("pinned is ready: it is not split;"));
   const json partitions = client_.query("partitions").at("partitions");
   for (const json& partition : partitions) {
     EXPECT_TRUE(partition.at("model") != "pinned" || partition.at("worker") == "w2") << partition;

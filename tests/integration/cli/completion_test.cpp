@@ -30,6 +30,7 @@ class Completion : public testing::Test {
 TEST_F(Completion, BashKnowsVerbsOptionsChoicesAndFiles) {
   std::ofstream(folder_.path() / "my photo.jpg") << "x";
   EXPECT_EQ(after_tab("hyps infe"), "hyps infer ");
+  EXPECT_EQ(after_tab("hyps help dep"), "hyps help deploy ");
   EXPECT_EQ(after_tab("hyps deploy --obj"), "hyps deploy --objective ");
   EXPECT_EQ(after_tab("hyps deploy --objective th"), "hyps deploy --objective throughput ");
   EXPECT_EQ(after_tab("hyps deploy --objective=th"), "hyps deploy --objective=throughput ");

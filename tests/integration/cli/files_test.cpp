@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
+#include "common/base/text.hpp"
 #include "tests/support/program.hpp"
 
 namespace hyps::test {
@@ -63,7 +64,7 @@ TEST_F(Files, EveryVerbHasHelp) {
   }
   const Outcome all = hyps({"--help"});
   EXPECT_EQ(all.code, 0);
-  EXPECT_THAT(all.output, testing::Not(HasSubstr("Subcommands:"))) << "a command has no group";
+  EXPECT_THAT(all.output, testing::Not(HasSubstr("Commands:"))) << "a command has no group";
   for (const std::string& verb : kVerbs) EXPECT_THAT(all.output, HasSubstr(verb));
   EXPECT_EQ(hyps({"--version"}).code, 0);
 }
@@ -99,10 +100,61 @@ TEST_F(Files, WrongUsageIsTwo) {
   }
 }
 
-TEST_F(Files, AnUnknownCommandIsNamedWithThoseThatThereAre) {
-  const Outcome unknown = hyps({"gett"});
-  EXPECT_EQ(unknown.code, 2);
-  EXPECT_THAT(unknown.errors, HasSubstr("there is no command 'gett'; there are: up deploy"));
+TEST_F(Files, ATypoGetsASuggestion) {
+  const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
+      {{"depoly", "model.onnx"}, "hyps deploy"},
+      {{"help", "depoly"}, "hyps deploy"},
+      {{"staus"}, "hyps status"},
+      {{"workers"}, "hyps get workers"},
+      {{"camera", "ad"}, "hyps camera add"},
+      {{"get", "wokers"}, "workers"},
+      {{"get", "worker", "w1"}, "hyps describe worker w1"},
+      {{"deploy", shapes_, "--replicsa", "2"}, "--replicas"},
+      {{"deploy", shapes_, "--objective", "througput"}, "throughput"}};
+  for (const auto& [words, meant] : cases) {
+    const Outcome outcome = hyps(words);
+    EXPECT_EQ(outcome.code, 2) << meant;
+    EXPECT_THAT(outcome.errors, HasSubstr("Did you mean `" + meant + "`?"));
+  }
+}
+
+TEST_F(Files, AllHelpFitsEightyColumnsAndHasNoParserJargon) {
+  int commands = 0;
+  for (const std::string& line : split(".SS hyps\n" + hyps({"manual"}).output, '\n')) {
+    if (!line.starts_with(".SS hyps")) continue;
+    std::vector<std::string> words = split(line.substr(0, line.find("\\f")), ' ');
+    std::erase(words, "[");
+    for (std::string& word : words) std::erase(word, '\\');
+    words.erase(words.begin());
+    words[0] = "help";
+    const Outcome help = hyps(words);
+    EXPECT_EQ(help.code, 0) << line;
+    EXPECT_THAT(split(help.output, '\n'), testing::Each(testing::SizeIs(testing::Le(80U))));
+    EXPECT_THAT(
+        help.output,
+        testing::Not(testing::ContainsRegex("TEXT| U?INT|FLOAT|REQUIRED|Positionals|SUBCOMMAND")));
+    words.erase(words.begin());
+    words.emplace_back("--help");
+    EXPECT_EQ(hyps(words).output, help.output);
+    ++commands;
+  }
+  EXPECT_GT(commands, 60);
+  EXPECT_THAT(hyps({"depoly", "--help"}).errors, HasSubstr("Did you mean `hyps deploy`?"));
+  EXPECT_THAT(hyps({"help", "deploy"}).output, HasSubstr("\nCommon options:\n  --name NAME"));
+  EXPECT_EQ(hyps({"help", "cameras", "add"}).output, hyps({"cameras", "add", "--help"}).output);
+}
+
+TEST_F(Files, RunTakesItsImageAsAnArgument) {
+  const Outcome outcome = hyps({"run", shapes_, star_});
+  EXPECT_EQ(outcome.code, 0) << outcome.errors;
+  EXPECT_EQ(outcome.output, hyps({"run", shapes_, "--input", star_}).output);
+  EXPECT_EQ(hyps({"run", shapes_, at("missing.jpg")}).code, 3);
+  EXPECT_EQ(hyps({"run", shapes_, star_, star_}).code, 2);
+  EXPECT_THAT(hyps({"run", shapes_, at("")}).errors, HasSubstr("`hyps infer` takes folders"));
+  std::filesystem::copy(star_, at("star.jpg"));
+  EXPECT_EQ(hyps({"run", shapes_, at("star.jpg"), "--draw", at("")}).code,
+            hyps({"run", shapes_, "--input", at("star.jpg"), "--draw", at("")}).code);
+  EXPECT_EQ(text_of(at("star.jpg")), text_of(star_));
 }
 
 TEST_F(Files, WithoutACommandTheHelpIsPrinted) {

@@ -146,11 +146,56 @@ TEST(Arguments, values_that_do_not_go_together_call_no_verb) {
   EXPECT_EQ(verbs.called, "");
 }
 
-TEST(Arguments, an_unknown_verb_is_answered_with_all_verbs) {
-  Verbs verbs;
-  const Refusal unknown = refusal(verbs.arguments, {"gte"});
+TEST(Arguments, an_unknown_verb_gets_a_suggestion_if_one_is_near) {
+  const Refusal unknown = refusal(Verbs().arguments, {"gte"});
   EXPECT_EQ(unknown.exit_code, 2);
-  EXPECT_EQ(unknown.told, "program: there is no command 'gte'; there are: get chaos\n");
+  EXPECT_EQ(unknown.told,
+            "program: there is no command 'gte'. Did you mean `program get`?\n"
+            "Usage: program COMMAND [OPTIONS]\nRun `program --help` for more.\n");
+  EXPECT_THAT(refusal(Verbs().arguments, {"kill"}).told, HasSubstr("`program chaos kill`?"));
+  EXPECT_THAT(refusal(Verbs().arguments, {"chaos", "kil"}).told,
+              HasSubstr("`program chaos kill`?"));
+  EXPECT_THAT(refusal(Verbs().arguments, {"zebra"}).told, HasSubstr("'zebra'.\n"));
+}
+
+TEST(Arguments, singular_and_plural_are_accepted_but_values_stay_as_typed) {
+  Verbs verbs;
+  EXPECT_EQ(parse(verbs.arguments, {"gets", "gets"}), std::nullopt);
+  EXPECT_EQ(verbs.called, "get ");
+  EXPECT_EQ(verbs.what, "gets");
+  for (const auto& [typed, meant] : {std::pair("job", "jobs"), std::pair("workers", "worker")}) {
+    std::string what;
+    const Arguments arguments("A test");
+    arguments.option("what", &what).one_of({"jobs", "worker"});
+    EXPECT_EQ(parse(arguments, {typed}), std::nullopt);
+    EXPECT_EQ(what, meant);
+  }
+}
+
+TEST(Arguments, errors_use_plain_words) {
+  const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
+      {{}, "MODEL is missing."},
+      {{"a", "b"}, "'b' is one argument too many."},
+      {{"--ronuds=2"}, "there is no option '--ronuds'. Did you mean `--rounds`?"},
+      {{"a", "--rounds"}, "--rounds needs a value."},
+      {{"a", "--rounds", "x"}, "--rounds needs a whole number."},
+      {{"a", "--rounds", "1", "--rounds", "2"}, "--rounds may be given only once."},
+      {{"a", "--share", "2"}, "--share: '2' is not a number from 0.5 to 1."},
+      {{"a", "--format", "jsno"}, "--format: there is no choice 'jsno'. Did you mean `json`?"},
+      {{"a", "--format", "xml"}, "--format: 'xml' is not one of: table, json."}};
+  for (const auto& [words, message] : cases) {
+    int rounds = 0;
+    double share = 0;
+    std::string text;
+    const Arguments arguments("A test");
+    arguments.option("model", &text).required();
+    arguments.option("--rounds", &rounds);
+    arguments.option("--share", &share).between(0.5, 1.0);
+    arguments.option("--format", &text).one_of({"table", "json"});
+    const Refusal refused = refusal(arguments, words);
+    EXPECT_EQ(refused.exit_code, 2);
+    EXPECT_THAT(refused.told, testing::StartsWith("program: " + message + "\n"));
+  }
 }
 
 }  // namespace

@@ -70,6 +70,28 @@ TEST_F(GrammarOfAProgram, CompletesFilesWhereOneMayStand) {
   EXPECT_THAT(words({"--broker", "host", ":", "1883", "g"}), ElementsAre("get"));
 }
 
+TEST_F(GrammarOfAProgram, IsHelpWithTheCommonOptionsFirst) {
+  program_.list_first("get", {"--most"});
+  EXPECT_EQ(help_text(*program_.grammar().find_verb("get"), "prog get"),
+            "List things\n\n"
+            "Usage: prog get WHAT [OPTIONS]\n\n"
+            "Arguments:\n"
+            "  WHAT                    What (one of: workers, jobs)\n\n"
+            "Common options:\n"
+            "  --most N                So many (1 to 9)\n\n"
+            "More options:\n"
+            "  -o, --output table|json\n"
+            "                          How [default: table]\n");
+}
+
+TEST_F(GrammarOfAProgram, NamesValuesInAllVerbs) {
+  program_.name_values("NAME", {"--input", "--known"});
+  const std::string help = help_text(*program_.grammar().find_verb("send"), "prog send");
+  EXPECT_THAT(help, HasSubstr("--input NAME"));
+  EXPECT_THAT(help, HasSubstr("--known FILE"));
+  EXPECT_FALSE(files({"send", "--input", ""}));
+}
+
 TEST_F(GrammarOfAProgram, IsAManualPage) {
   const std::string page = manual_page(program_.grammar(), "prog", "1.0");
   EXPECT_THAT(page, HasSubstr(".SH NAME\nprog \\- tries things\n"));
@@ -77,7 +99,7 @@ TEST_F(GrammarOfAProgram, IsAManualPage) {
   EXPECT_THAT(page, HasSubstr("What (\\fBworkers\\fR, \\fBjobs\\fR)\n"));
   EXPECT_THAT(page, HasSubstr("\\fB\\-o\\fR, \\fB\\-\\-output\\fR \\fBtable\\fR|\\fBjson\\fR\n"
                               "How [table]\n"));
-  EXPECT_THAT(page, HasSubstr("\\fB\\-\\-most\\fR \\fIINT\\fR\nSo many (1 \\- 9)\n"));
+  EXPECT_THAT(page, HasSubstr("\\fB\\-\\-most\\fR \\fIN\\fR\nSo many (1 to 9)\n"));
   EXPECT_THAT(page, HasSubstr(".SS prog send \\fIpictures\\fR ...\nSend \\(gapictures\\(ga\n"));
   EXPECT_THAT(page, HasSubstr("\n\\&.hidden\\efiles\n"));
   EXPECT_THAT(page, HasSubstr(".SS prog harm kill [\\fInode\\fR]\n"));

@@ -8,19 +8,19 @@ namespace hyps::cli {
 namespace {
 
 TEST(Screen, ShowsAllWhereThereIsRoom) {
-  EXPECT_EQ(fitted({"a\nb\n", "c\n"}, {24, 80}), "a\nb\n\nc\n");
+  EXPECT_EQ(fitted({{"a\nb\n"}, {"c\n"}}, {24, 80}), "a\nb\n\nc\n");
 }
 
 TEST(Screen, TakesRowsFromTheLongestTableAndSaysSo) {
   std::string rows = "HEAD\n";
   for (int i = 0; i < 50; ++i) rows += std::to_string(i) + "\n";
-  const std::string text = fitted({"one\n", rows, "HEAD\nx\ny\n"}, {20, 80});
+  const std::string text = fitted({{"one\n"}, {rows}, {"HEAD\nx\ny\n"}}, {20, 80});
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 20) << text;
   EXPECT_NE(text.find("… 38 more\n"), std::string::npos) << text;
   EXPECT_NE(text.find("HEAD\nx\ny\n"), std::string::npos);
 }
 
-TEST(Screen, CutsLinesByCharacters) { EXPECT_EQ(fitted({"ä→€x\n"}, {24, 3}), "ä→€\n"); }
+TEST(Screen, CutsLinesByCharacters) { EXPECT_EQ(fitted({ScreenPart{"ä→€x\n"}}, {24, 3}), "ä→€\n"); }
 
 }  // namespace
 }  // namespace hyps::cli
