@@ -85,6 +85,11 @@ def bars(file, title, x_label, y_label, x, series):
     return f"![{title}]({address})\n\n"
 
 
+def as_link(image):
+    """For a page that has no room to show the plot."""
+    return f"Plot: {image.strip().removeprefix('!')}.\n"
+
+
 def recorded_plot(bench, file):
     return next(one for one in result(bench)["notes"]["plots"] if one["file"] == file)
 
@@ -99,7 +104,7 @@ def series(bench, file, name):
     return dict(zip(drawing["x"], values))
 
 
-# README.md and docs/performance.md.
+# README.md, docs/performance.md and results/README.md.
 
 def camera_rates():
     """The model's name, and its rows by the number of cameras."""
@@ -133,71 +138,6 @@ def cameras():
             f"{found['24']['ratio']:.0%}. With `--fast`, six cameras got {LOWEST_FAST_GAIN} to "
             f"{fast['ratio']:.2f} times as many frames, although these devices have no fp16.\n"
             + sources("bench_cameras", "bench_cameras-others", "bench_cameras-fast"))
-
-
-def events():
-    noticed = only("cameras-events", ".* on one of 12 cameras, noticed")
-    delay = only("cameras-events", ".* from appearing to the event")
-    return (f"With YOLOX-nano, a person who shows for 3 s on one of twelve still cameras is "
-            f"noticed in {median(noticed)} trials, after {median(delay)}.\n"
-            + sources("bench_cameras-events"))
-
-
-def footage():
-    def scores(pattern, side="a"):
-        return [f"{value(only('cameras-footage', pattern.format(fps)), side):.2f}"
-                for fps in (5, 2)]
-
-    clips, dark = ".*, clips at {} frames/s, ", ".*, dark clips at {} frames/s, F1"
-    body = [["hyps", *scores(clips + "F1")],
-            ["hyps with motion gating", *scores(clips + "F1 with gating")],
-            *([peer, *scores(f"{clips}F1 against {peer}", "b")]
-              for peer in ("ByteTrack", "Norfair")),
-            ["hyps, mirrored and dark", *scores(dark, "b")],
-            ["The same with motion gating", *scores(dark)]]
-    error = value(only("cameras-footage", clips.format(5) + "error of enter events"))
-    rain = only("cameras-footage", ".* rain, enter events")
-    return (table(["F1 of crossings", "5 frames/s", "2 frames/s"], body) +
-            f"\nAt 5 frames/s, the number of `enter` events differs from the number of objects by "
-            f"{error:.0%}. Ten minutes of drawn rain on an empty road cause {median(rain)} "
-            "events.\n" + sources("bench_cameras-footage"))
-
-
-def live():
-    f1 = value(only("cameras-live", ".* live beside .*"))
-    worst = min(map(value, rows("cameras-live", "(.*) live, F1").values()))
-    return (f"As a live camera beside eleven still ones on the six devices, the clips score "
-            f"{f1:.2f} together, and the worst one {worst:.2f}.\n" + sources("bench_cameras-live"))
-
-
-def recheck():
-    bench = "cameras-recheck"
-
-    def cells(name, form):
-        small, large = (only(bench, f".*, recheck, {name}, {side}") for side in ("small", "large"))
-        return [form.format(one) for one in (value(small, "b"), value(small), value(large, "b"))]
-
-    clips = {clip: cells(f"F1 in {clip}.mp4", "{:.2f}")
-             for clip in rows(bench, r".*, F1 in (.*)\.mp4, small")}
-    body = [["F1 of crossings, all clips", *cells("F1 in all clips", "{:.2f}")],
-            *([f"F1 in `{clip}`", *f1] for clip, f1 in clips.items() if len(set(f1)) > 1),
-            ["Cars counted from above", *cells("cars from above", "{:.0f}")],
-            ["`enter` events of absent objects", *cells("absent objects", "{:.1%}")],
-            ["CPU time", *cells("CPU seconds", "{:.0f} s")]]
-    rejected = only(bench, ".*, rejected people")
-    return (table(["", "YOLOX-nano", "With the recheck", "DETR on every frame"], body)
-            + f"\nThe other clips score alike. The recheck rejects {median(rejected)} people.\n"
-            + sources(f"bench_{bench}"))
-
-
-def recheck_delay():
-    plans = {"Default": "cameras-recheck-default",
-             "`--objective devices`": "cameras-recheck-devices"}
-    delays = {plan: only(bench, ".*, delay of an event") for plan, bench in plans.items()}
-    return (table(["DETR's plan", "Median delay of an event", "One idle inference"],
-                  ([plan, *(f"{value(row, side) / 1000:.1f} s" for side in "ab")]
-                   for plan, row in delays.items()))
-            + sources(*(f"bench_{bench}" for bench in plans.values())))
 
 
 def accelerators():
@@ -297,11 +237,11 @@ def recovery_seconds():
 def recovery():
     times = recovery_seconds()
     typical, worst = zip(*times.values())
-    return (bars("recovery", "Time to recover", "", "seconds", times,
-                 {"median": typical, "worst": worst})
-            + table(["Failure", "Median", "Worst"],
-                    ([label, *(f"{one:.2g} s" for one in both)] for label, both in times.items()))
-            + sources("recovery", "failover"))
+    return (table(["Failure", "Median", "Worst"],
+                  ([label, *(f"{one:.2g} s" for one in both)] for label, both in times.items()))
+            + sources("recovery", "failover")
+            + as_link(bars("recovery", "Time to recover", "", "seconds", times,
+                           {"median": typical, "worst": worst})))
 
 
 def vgg16_seconds():
@@ -338,18 +278,22 @@ def camera_memory():
 
 def headline():
     speedup = float(script_rows("split")["DETR on 6 x 160 MB, stream"][0])
-    crash, silence = (recovery_seconds()[failure][0]
-                      for failure in ("Worker crashes", "Worker unplugged, with a standby"))
+    crash, worst = recovery_seconds()["Worker crashes"]
+    silence, _ = recovery_seconds()["Worker unplugged, with a standby"]
     (small, slow), *_, (large, fast) = vgg16_seconds().items()
-    return (f"- Six emulated Pi 5s, none of which may hold the whole detector DETR, compute "
-            f"{speedup:.1f} times as many images per second as one that does.\n"
-            f"- When a worker crashes, a small model's slowest result takes {crash * 1000:.0f} ms. "
-            f"When it is unplugged and a standby takes over, that is {silence:.2g} s.\n"
-            f"- VGG16, with 553 MB of weights, runs in {small} of memory. It then takes "
-            f"{slow:.2g} s per image, against {fast:.2g} s in {large}.\n")
+    return (f"- Six Pi 5s that share the object detector DETR process {speedup:.1f} times as many "
+            "images per second as one Pi 5. Each of the six has too little memory for the whole "
+            "model.\n"
+            "- A worker's crash hardly delays the results of a small model. The slowest result "
+            f"typically takes {crash * 1000:.0f} ms, and took {worst * 1000:.0f} ms in the worst "
+            "trial.\n"
+            f"- If you unplug a worker, results are delayed by about {silence:.2g} s, provided "
+            "that another worker has already loaded its partitions.\n"
+            f"- The classifier VGG16 has 528 MB of weights, but runs on a worker with {small} of "
+            f"memory. An image then takes {slow:.2g} s, instead of {fast:.2g} s with {large}.\n")
 
 
-# docs/papers.md.
+# The papers: docs/papers.md and results/README.md.
 
 def hybrid():
     layers = rows("figures", "figure 8: (.*), communication")
@@ -488,13 +432,13 @@ def split():
     def whole(cell):
         return cell if cell == "–" else f"{float(cell):.0f} s"
 
-    return (bars("split", "DETR on emulated Pi 5s", "devices", "images/s", "1246",
-                 {"without voting": [alone("DETR"), *rates("stream")],
-                  "three replicas": [0, *rates("three replicas")]})
-            + table(["", "Speedup", "Images/s", "Predicted", "Time to the plan"],
-                    ([name, cells[0], f"{rate(name):.2f}", cells[4], whole(cells[7])]
-                     for name, cells in found.items()))
-            + sources("split"))
+    return (table(["Model and workers", "Speedup", "Images/s", "Predicted", "Time to the plan"],
+                  ([name, cells[0], f"{rate(name):.2f}", cells[4], whole(cells[7])]
+                   for name, cells in found.items()))
+            + sources("split")
+            + as_link(bars("split", "DETR on emulated Pi 5s", "devices", "images/s", "1246",
+                           {"without voting": [alone("DETR"), *rates("stream")],
+                            "three replicas": [0, *rates("three replicas")]})))
 
 
 def wear():
@@ -540,10 +484,9 @@ def bursts():
 
 
 BLOCKS = {block.__name__: block for block in (
-    headline, cameras, events, footage, live, recheck, recheck_delay, regions, estimates, accuracy,
-    recovery, memory, footprint, hybrid, tile_speedups, tiles, tile_baseline, end_edge, cuts,
-    profile, ncnn, accelerators, camera_memory, split, folder, power_cuts, bursts, wear, resume,
-    changing)}
+    headline, cameras, regions, estimates, accuracy, recovery, memory, footprint, hybrid,
+    tile_speedups, tiles, tile_baseline, end_edge, cuts, profile, ncnn, accelerators,
+    camera_memory, split, folder, power_cuts, bursts, wear, resume, changing)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
@@ -557,7 +500,8 @@ def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
 
     pages = {page: BLOCK.sub(fill, page.read_text())
              for page in [ROOT / "README.md", ROOT / "common/cluster/messaging/README.md",
-                          *(ROOT / "docs").glob("*.md")]}
+                          *(ROOT / "docs").glob("*.md"), RESULTS / "README.md"]}
+    pages[RESULTS / "README.md"] = pages[RESULTS / "README.md"].replace(f"({LINK}/", "(")
     return pages | plots
 
 
