@@ -106,7 +106,7 @@ services:
     environment:
       <<: *environment
       HYPS_ID: manager
-      # These settings make the cluster a worker of a parent cluster (docs/clusters.md).
+      # These settings make the cluster a worker of a parent cluster (deploy/clusters.md).
       HYPS_PARENT_HOST: ${PARENT_HOST:-}
       HYPS_PARENT_PORT: ${PARENT_PORT:-1883}
       HYPS_PARENT_ID: ${PARENT_ID:-}

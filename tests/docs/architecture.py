@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks docs/architecture.md against the code: its paths, its functions and its layers."""
+"""Checks docs/architecture.md and services/README.md against the code's functions and layers."""
 import collections
 import functools
 import re
@@ -8,6 +8,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "docs/architecture.md").read_text()
+STEPS = (ROOT / "services/README.md").read_text()
 PATH = r"`((?:common|services|tests)/[\w/.]+)`"
 
 
@@ -32,7 +33,7 @@ def upward_includes(layers):
 
 def steps_of(title):
     """The file, function and origin of each step in the table of one path."""
-    table = PAGE.split(f"## {title}\n")[1].split("\n## ")[0]
+    table = STEPS.split(f"## {title}\n")[1].split("\n## ")[0]
     return re.findall(PATH + r" \| `([\w:]+)` \| `(.+?)` \|", table)
 
 
@@ -87,7 +88,8 @@ def is_reached(previous, step):
 
 class Architecture(unittest.TestCase):
     def test_paths_exist(self):
-        self.assertEqual([p for p in re.findall(PATH, PAGE) if not (ROOT / p).exists()], [])
+        paths = re.findall(PATH, PAGE + STEPS)
+        self.assertEqual([p for p in paths if not (ROOT / p).exists()], [])
 
     def test_the_hub_readmes_name_files_that_exist(self):
         hub = ROOT / "services/hub"

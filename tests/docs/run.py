@@ -30,6 +30,7 @@ SETTINGS = re.compile(r"`(/etc/hyps/[\w./]+\.(?:yaml|conf)|(?<=Save this as `)\w
 LINK = re.compile(r"\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)")
 PATH = re.compile(r"`((?:common|deploy|docker|docs|models|page|services|tests)/[\w./-]+)")
 ON_PIS = re.compile(r"^## (On Raspberry Pis|Containers on Pis)\n.*?(?=^## )", re.DOTALL | re.MULTILINE)  # tests/cluster runs these sections.
+BESIDE_THE_CODE = ["deploy/clusters.md", "services/README.md", "services/worker/accelerators/usage.md", "tests/bench/results/README.md"]
 PATIENCE_S = 240
 AT_A_TIME = 4  # pages wait more than they compute
 
@@ -57,7 +58,7 @@ def pages() -> list[Path]:
     listed = [index.with_name(name) for name in dict.fromkeys(re.findall(r"\]\(([\w-]+\.md)", index.read_text()))]
     missing = set((ROOT / "docs").glob("*.md")) - {index, *listed}
     assert not missing, f"docs/README.md does not lead to {missing}"
-    return [ROOT / "README.md", index, *listed]
+    return [ROOT / "README.md", index, *listed, *(ROOT / page for page in BESIDE_THE_CODE)]
 
 
 # Links.
@@ -89,7 +90,7 @@ class Sandbox:
         self.checkout = folder / "checkout"
         self.broker, self.page, self.home_broker = free_port(), free_port(), free_port()
         self.http = str(free_port())
-        self.levels = {port: str(free_port()) for port in ("1901", "1902", "1903")}  # docs/clusters.md
+        self.levels = {port: str(free_port()) for port in ("1901", "1902", "1903")}  # deploy/clusters.md
         for name in ("home", "tmp", "etc/hyps/mosquitto.d", "var/lib/hyps", "out"):
             (folder / name).mkdir(parents=True)
         for preset in ("dev", "release"):
@@ -234,7 +235,7 @@ def main() -> None:
     programs = Path(sys.argv[1]).resolve()
     subprocess.run([ROOT / "docs/write.py", programs, "--check"], check=True)
     chosen = [page for page in pages() if not sys.argv[2:] or page.stem in sys.argv[2:]]
-    for page in [*chosen, ROOT / "CONTRIBUTING.md"]:
+    for page in [*chosen, ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md"]:
         check_links(page)
     with tempfile.TemporaryDirectory(prefix="hyps-docs.") as folder, ThreadPoolExecutor(AT_A_TIME) as pool:
         with_commands = [page for page in chosen if any(block.kind == "sh" for block in blocks_of(page))]

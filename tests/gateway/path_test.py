@@ -1,4 +1,4 @@
-"""The messages on the two paths of docs/architecture.md are those of a running cluster."""
+"""The messages on the two paths of services/README.md are those of a running cluster."""
 import re
 import struct
 import unittest
@@ -16,7 +16,7 @@ OTHERS = {"Chunk", "Forget", "Heartbeat", "HealthReport", "Query", "Reply", "Cam
 
 
 def documented(title):
-    table = (ROOT / "docs/architecture.md").read_text().split(f"## {title}\n")[1].split("\n## ")[0]
+    table = (ROOT / "services/README.md").read_text().split(f"## {title}\n")[1].split("\n## ")[0]
     origins = re.findall(r"^\| `.+?` \| `.+?` \| `(.+?)` \|", table, re.M)
     return [origin for origin in origins if origin in TYPES.values() or "/" in origin]
 
