@@ -487,7 +487,7 @@ class Home(unittest.TestCase):
         pi.ssh("hyps camera add street http://home.example/street.jpg --model traffic --fps 2")
 
         # This is the device /dev/zero, so a gateway that may open it finds no video.
-        recipe, = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/install.md").read_text(), re.S)
+        recipe, = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/camera.md").read_text(), re.S)
         pi.write("opt/hyps/compose.override.yaml", recipe)
         device = re.search(r"/dev/v4l/[^:]*", recipe)[0]
         self.sudo(f"sh -ec 'mkdir -p /dev/v4l/by-id; mknod -m 660 /dev/video7 c 1 5; "

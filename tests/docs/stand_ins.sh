@@ -37,7 +37,7 @@ begin() { # PAGE
       hyps infer photo.jpg
       ;;
   esac
-  [[ $1 != operate && $1 != notifications ]] || hyps camera add door clip.mp4
+  [[ $1 != operate ]] || hyps camera add door clip.mp4
 }
 
 # An installed cluster: the broker's settings, and those that `hyps init` and `hyps join` write.

@@ -12,7 +12,7 @@ constexpr const char* kLargeInput = "1x3x480x864";
 std::string large_model() {
   std::string file = environment("HYPS_DETR");
   if (file.empty())
-    throw CannotRunHere("set HYPS_DETR to an exported model.onnx (docs/recheck.md)");
+    throw CannotRunHere("set HYPS_DETR to an exported model.onnx (docs/own-model.md)");
   return file;
 }
 
