@@ -11,7 +11,7 @@ namespace hyps::hub {
 
 class DiskUsage {
  public:
-  // About 7 TB a year, which is taken as the life of an ordinary 32 GB card (docs/hardware.md).
+  // About 7 TB a year, which is taken as the life of an ordinary 32 GB card (docs/install.md).
   static constexpr double kCardBytesPerDay = 20e9;
 
   // `written` is the process's total. Uploads of models are rare, and are not extrapolated.
