@@ -69,6 +69,9 @@ def write(folder: Path) -> None:
     shutil.copy(models / "images/star.jpg", folder / "photo.jpg")
     for suffix in (".onnx", ".yaml", ".labels.txt"):
         shutil.copy(models / f"shapes{suffix}", folder / f"your-model{suffix}")
+    shutil.copy(models / "shapes.onnx", folder / "resnet-50.onnx")  # It calls the star a cat.
+    (folder / "resnet-50.yaml").write_text((models / "shapes.yaml").read_text() + "probability: softmax\n")
+    (folder / "resnet-50.labels.txt").write_text((models / "shapes.labels.txt").read_text().replace("star", "Egyptian cat"))
     write_detector(folder / "yolo11n.onnx")
     write_plate_models(folder)
     write_two_inputs(folder / "yolov3.onnx")

@@ -133,6 +133,7 @@ hyps() {
       ;;
     login*) knows "$(command hyps login "$2" --help)" "$@" ;; # This cluster is open.
     watch* | 'logs --follow'*) until_ctrl_c hyps "$@" ;;
+    'deploy hf:microsoft/resnet-50 --memory 64M '*) command hyps deploy resnet-50.onnx --memory 4M "${@:5}" ;; # a download
     'deploy yolox-nano') command hyps models | grep yolox-nano ;; # a download
     'deploy yolox-nano '*) command hyps deploy yolo11n.onnx --name "${@:2}" ;;
     *rtsp://* | *clip.mp4*)
@@ -193,7 +194,7 @@ docker() {
   case "$1 ${4:-}" in
     'compose exec') # -f FILE exec SERVICE COMMAND…
       grep -q "^  $5:" "$3"
-      "${@:6}"
+      if [[ $6 == sh ]]; then sh -c "${8% 1} ${pids[worker-$5]}"; else "${@:6}"; fi # The worker is its container's process 1.
       ;;
     'compose run') # -f FILE run OPTION… --volume FOLDER:/models:ro SERVICE COMMAND…
       knows "$(docker-compose run --help)" "${@:5:3}"
@@ -204,12 +205,16 @@ docker() {
       grep -q "^  $5:" "$3"
       kill -KILL "${pids[worker-$5]}"
       ;;
+    'compose start')
+      service start "worker-$5"
+      online "$5"
+      ;;
     compose*) # -f FILE VERB …
       [[ -f $3 ]]
       knows "$(docker-compose "$4" --help)" "${@:5}"
       if [[ $4 == up && -z ${pids[hub]:-} ]]; then
         hyps init
-        hyps join 127.0.0.1 --safe --name worker2
+        for name in worker{1,2,3}; do hyps join 127.0.0.1 --safe --name "$name"; done
       fi
       ;;
     *) knows "$(command docker "$1" --help)" "${@:2}" ;;
