@@ -17,6 +17,14 @@ sys.path.insert(0, str(ROOT / "tests/bench"))
 import figures  # noqa: E402
 
 SERVICES = {"hub": "hyps-hub", "manager": "hyps-manager", "voter": "hyps-voter", "worker": "hyps-worker", "gateway": "hyps-gateway"}
+# The keys that operators need, in the order of the page. All others are listed as advanced.
+EVERYDAY_KEYS = {
+    "all": "broker_host broker_port broker_username broker_password_file broker_certificate log_level",
+    "hub": "data_folder backup_folder store_key_file show_pictures store_event_pictures keep_events_hours "
+           "home_assistant home_assistant_labels metrics_address link_mbit",
+    "worker": "id memory threads zone",
+    "gateway": "http_address http_port http_certificate dashboard_origins",
+}
 
 
 def say(program: Path, *arguments: str) -> str:
@@ -76,16 +84,21 @@ def configuration(programs: Path) -> str:
 A service reads its settings from a YAML file (`--config`, such as `/etc/hyps/hub.yaml`), from the environment (`HYPS_` and the key in capitals) and from
 `--set key=value`. Later sources override earlier ones, and `--print-config` prints the result. An unknown key or an invalid value is an error.
 
-Sizes accept the binary suffixes K, M and G, so `512M` equals `512Mi`. Lists are written as `[door, yard]` or `door, yard`.
+Sizes accept the binary suffixes K, M and G, so `512M` equals `512Mi`. Lists are written as `[door, yard]` or `door, yard`. `--print-config` also gives each number's range.
 """
     tables: dict[str, dict[str, str]] = {service: {} for service in SERVICES}
     for service, program in SERVICES.items():
         for what, key, usual in re.findall(r"# (.*?)\. Environment: \w+\n(\w+): (.*)\n", say(programs / program, "--print-config")):
-            tables[service][key] = table_row(f"`{key}`", f"`{usual}`" if usual != '""' else "", what.replace(", K, M and G allowed", ""))
+            what = re.sub(r"; (true or false|\d+ to \d+( bytes, K, M and G allowed)?)$", "", what)
+            tables[service][key] = table_row(f"`{key}`", f"`{usual}`" if usual != '""' else "", what)
     shared = {key: line for key, line in tables["hub"].items() if all(table.get(key) == line for table in tables.values())}
-    for name, table in {"all": shared, **tables}.items():
-        page += f"\n## {'All services' if name == 'all' else f'hyps-{name}'}\n\n| Key | Default | Meaning |\n|---|---|---|\n"
-        page += "".join(line for key, line in table.items() if name == "all" or key not in shared)
+    tables = {"all": shared} | {name: {key: line for key, line in table.items() if key not in shared} for name, table in tables.items()}
+    page += "\n## Everyday settings\n\n| Service | Key | Default | Meaning |\n|---|---|---|---|\n"
+    page += "".join(f"| {name} {tables[name].pop(key)}" for name, keys in EVERYDAY_KEYS.items() for key in keys.split())
+    page += "\n## Advanced settings\n\nMost clusters need none of these.\n"
+    for name, table in tables.items():
+        page += f"\n### {'All services' if name == 'all' else f'hyps-{name}'}\n\n| Key | Default | Meaning |\n|---|---|---|\n"
+        page += "".join(table.values())
     return page
 
 
