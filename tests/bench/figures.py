@@ -449,8 +449,8 @@ def wear():
 
 
 def resume():
-    _, _, *body = ([name, *(f"{float(cell):.1f} s" for cell in cells)]
-                   for name, cells in script_rows("resume").items())
+    _, _, *rows = script_rows("resume").items()
+    body = ([name, *(f"{float(cell):.1f} s" for cell in cells)] for name, cells in rows)
     return table(["The hub is killed", "The job resumes", "It restarts"], body) + sources("resume")
 
 
