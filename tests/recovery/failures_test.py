@@ -4,7 +4,9 @@ import queue
 import re
 import signal
 import sys
+import time
 import unittest
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 from subprocess import run
 
@@ -83,31 +85,38 @@ class Failures(unittest.TestCase):
         elif found := re.search(rb"hyps/c/[\w-]+/answer", message.payload):
             self.address = found[0].decode()
 
-    def answer(self, client, outcome):
-        workers = [self.site.processes[name] for name in ("w1", "w2")]
-        for worker in workers:
-            worker.send_signal(signal.SIGSTOP)
+    def signal_workers(self, number):
+        for name in "w1", "w2":
+            self.site.processes[name].send_signal(number)
+
+    def send_outcome(self, outcome):
+        address, job = self.accepted.get(timeout=60)
+        properties = Properties(PacketTypes.PUBLISH)
+        properties.CorrelationData = job.encode()
+        self.hub.publish(address, json.dumps({"job": job, "model": "det", **outcome}), 1,
+                         properties=properties)
+
+    def answer(self, client, outcome, jobs=1):
+        self.signal_workers(signal.SIGSTOP)
         with ThreadPoolExecutor(1) as thread:
             result = thread.submit(client)
-            address, job = self.accepted.get(timeout=60)
-            properties = Properties(PacketTypes.PUBLISH)
-            properties.CorrelationData = job.encode()
-            self.hub.publish(address, json.dumps({"job": job, "model": "det", **outcome}), 1,
-                             properties=properties)
+            for _ in range(jobs):
+                self.send_outcome(outcome)
             result.exception(60)
-        for worker in workers:
-            worker.send_signal(signal.SIGCONT)
+        self.signal_workers(signal.SIGCONT)
         return result
 
-    def is_saved(self):
-        file = self.site.home / "saved.jsonl"
-        file.unlink(missing_ok=True)
-        run([BIN / "hyps", "infer", STAR, "--save", file], env=self.site.environment,
-            capture_output=True)
+    def is_saved(self, *options):
+        file = self.site.home / f"{uuid.uuid4()}.jsonl"  # The job's ID depends on this path.
+        run([BIN / "hyps", "infer", STAR, "--save", file, *options], env=self.site.environment,
+            capture_output=True, timeout=60)
         return file.read_text() != ""
 
     def check(self, code, outcome, cluster):
-        saved = self.answer(self.is_saved, outcome)
+        if code in ("queue_full", "broker_full"):  # The command waits for room.
+            saved = self.answer(lambda: self.is_saved("--timeout", "3"), outcome)
+        else:  # The failure might be that of an earlier command, so the image gets a second job.
+            saved = self.answer(self.is_saved, outcome, jobs=2)
         self.assertEqual(saved.result(), code in OF_IMAGE)
         reply = self.answer(lambda: self.site.call("/v1/models/det/infer", STAR.read_bytes()),
                             outcome)
@@ -119,6 +128,16 @@ class Failures(unittest.TestCase):
             self.assertEqual(many.exception().kind, "disconnected")
         else:
             self.assertEqual(many.exception().failure, (code, *documented()[code]))
+
+    def test_infer_many_outlasts_its_timeout_while_results_flow(self):
+        cluster = self.enterContext(hyps.Cluster(f"127.0.0.1:{self.site.port}"))
+        self.signal_workers(signal.SIGSTOP)
+        with ThreadPoolExecutor(1) as thread:
+            results = thread.submit(list, cluster.infer_many([STAR] * 12, "det", timeout=8))
+            for _ in range(12):
+                time.sleep(1)
+                self.send_outcome({"state": "done"})
+            self.assertEqual(len(results.result(60)), 12)
 
     def test_all_clients_agree_on_each_failure_of_each_release(self):
         self.assertEqual({code for _, code, _ in FAILURES} | {"superseded"}, set(documented()))

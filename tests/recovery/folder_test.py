@@ -7,6 +7,7 @@ import signal
 import subprocess
 import unittest
 
+import paho.mqtt.client as mqtt
 from publisher import IMAGES
 from sites import BIN, ROOT, SHAPES, Installation, eventually, save_street, start, status
 
@@ -90,6 +91,35 @@ class Folder(unittest.TestCase):
         self.assertEqual([one["image"] for one in results],
                          ["photos/.cache/a.jpg", "photos/00000.jpg", "photos/new/a.jpg"])
 
+    def test_drawn_copies_never_collide_and_are_not_taken_for_photos(self):
+        site = self.start(1)
+        command = ["infer", "photos", "-r", "--save", "all.csv", "--draw", "photos/drawn"]
+        site.hyps(*command)
+        first = (self.photos / "drawn/00000.jpg").read_bytes()
+        (self.photos / "a").mkdir()
+        (self.photos / "a/00000.jpg").write_bytes(IMAGES[1][0])
+        site.hyps(*command)
+        self.assertEqual((self.photos / "drawn/00000.jpg").read_bytes(), first)
+        self.assertTrue((self.photos / "drawn/photos/a/00000.jpg").exists())
+        self.assertEqual([one["image"] for one in site.json("infer", "photos", "-r")],
+                         ["photos/00000.jpg", "photos/a/00000.jpg"])
+
+    def test_a_folder_announces_a_stream_and_a_single_image_does_not(self):
+        site, loads = self.start(70), []
+        listener = mqtt.Client("listener", protocol=mqtt.MQTTv5)
+        listener.on_message = lambda _client, _data, message: loads.append(
+            dict(message.properties.UserProperty).get("load"))
+        listener.on_subscribe = lambda *_: loads.append("subscribed")
+        listener.connect("127.0.0.1", site.port)
+        listener.subscribe("hyps/shapes/input/#", 1)
+        listener.loop_start()
+        self.addCleanup(listener.loop_stop)
+        eventually(lambda: loads)
+        site.hyps("infer", "photos/00000.jpg")
+        site.hyps("infer", "photos")
+        eventually(lambda: len(loads) >= 4)
+        self.assertEqual(loads[:4], ["subscribed", None, "stream", None])
+
     def test_ctrl_c_leaves_one_ordered_array(self):
         site = self.start(500)
         with subprocess.Popen([BIN / "hyps", "infer", self.photos, "-o", "json"],
@@ -135,3 +165,20 @@ class Folder(unittest.TestCase):
         self.assertEqual(json.loads((site.home / "coco.json").read_text()), [{
             "image_id": 7, "category_id": 3, "score": car["score"],
             "bbox": [x1, y1, round(x2 - x1, 2), round(y2 - y1, 2)]}])
+
+    def test_coco_names_match_by_their_ends_and_clashes_are_reported(self):
+        site = self.start(0)
+        site.hyps("deploy", ROOT / "models/traffic.onnx", "--name", "shapes")
+        for name in "a/same.jpg", "b/same.jpg", "a/twin.jpg", "b/twin.jpg", "unique.jpg":
+            (self.photos / name).parent.mkdir(exist_ok=True)
+            save_street(self.photos / name)
+        names = ["set\\a\\same.jpg", "b/same.jpg", "twin.jpg", "../upload/unique.jpg"]
+        (site.home / "set.json").write_text(json.dumps({
+            "images": [{"id": i, "file_name": name} for i, name in enumerate(names)],
+            "categories": [{"id": 3, "name": "car"}]}))
+        process = site.spawn("infer", BIN / "hyps", "infer", "photos", "-r", "--save", "all.jsonl",
+                             "--coco", "coco.json", "--annotations", "set.json")
+        self.assertEqual(process.wait(60), 0, site.log("infer"))
+        self.assertRegex(site.log("infer"), "(?s)ambiguous.*/twin.jpg.*/twin.jpg")
+        boxes = json.loads((site.home / "coco.json").read_text())
+        self.assertCountEqual([one["image_id"] for one in boxes], [0, 1, 3])

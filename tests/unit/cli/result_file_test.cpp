@@ -89,5 +89,67 @@ TEST_F(SavedForms, AnAmbiguousOneIsRefusedWithItsCause) {
     EXPECT_NE(complete("r.csv", form, {"b"}).find(cause), std::string::npos) << cause;
 }
 
+class ChangedPhotos : public testing::Test {
+ protected:
+  std::string put(const std::string& name, const std::string& bytes) {
+    const std::string path = folder_.path() / name;
+    std::ofstream(path) << bytes;
+    return path;
+  }
+
+  // Returns whether the photo had to be computed.
+  bool save(const std::string& photo, bool drops_rows = true) {
+    auto file = ResultFile::open(path_, "settings");
+    const bool is_wanted = !file->is_current(photo) && file->claim(photo, *read_file(photo, 100));
+    EXPECT_TRUE(!is_wanted ||
+                file->append({{"image", photo}}, {.state = protocol::JobState::done}));
+    EXPECT_TRUE(!drops_rows || file->drop_replaced_rows());
+    return is_wanted;
+  }
+
+  std::string text() { return std::string(read_file(path_, 1U << 20U)->text()); }
+  std::ptrdiff_t rows() { return std::ranges::count(text(), '\n') - 1; }
+
+  const TemporaryFolder folder_;
+  const std::string path_ = folder_.path() / "r.csv";
+};
+
+TEST_F(ChangedPhotos, ANewRowReplacesTheOldOneEvenAfterAnInterruption) {
+  EXPECT_TRUE(save(put("other", "x")));
+  const std::string photo = put("photo", "first");
+  EXPECT_TRUE(save(photo));
+  EXPECT_TRUE(save(put("photo", "second"), /*drops_rows=*/false));
+  EXPECT_EQ(rows(), 3);
+  EXPECT_FALSE(save(photo));
+  EXPECT_EQ(rows(), 2);
+  EXPECT_FALSE(save(photo));
+}
+
+TEST_F(ChangedPhotos, ANewTimeAloneIsNoChange) {
+  const std::string photo = put("photo", "same");
+  EXPECT_TRUE(save(photo));
+  std::filesystem::last_write_time(photo, {});
+  EXPECT_FALSE(save(photo));
+}
+
+TEST_F(ChangedPhotos, ARowWithoutAVersionStays) {
+  EXPECT_TRUE(save(put("photo", "first")));
+  std::string released = text();
+  released.erase(released.find(",done") - 17, 17);
+  put("r.csv", released);
+  EXPECT_FALSE(save(put("photo", "second")));
+  EXPECT_EQ(text(), released);
+}
+
+TEST_F(ChangedPhotos, AMovedOneIsCounted) {
+  const std::string before = put("before", "bytes");
+  EXPECT_TRUE(save(before));
+  const Texts photos{folder_.path() / "after", put("new", "other bytes")};
+  std::filesystem::rename(before, photos[0]);
+  auto file = ResultFile::open(path_, "settings");
+  for (const std::string& photo : photos) EXPECT_FALSE(file->is_current(photo));
+  EXPECT_EQ(file->count_moved(photos), 1U);
+}
+
 }  // namespace
 }  // namespace hyps::cli

@@ -393,6 +393,17 @@ TEST_F(HubInput, ASourceWithABacklogDoesNotStarveAnother) {
   EXPECT_LT(w.answers("frame").at(0)["sequence"], w.answers("bulk15").at(0)["sequence"]);
 }
 
+TEST_F(HubInput, CommandsWithoutASourceTakeTurns) {
+  w.config = counted_config();
+  w.config.max_waiting_jobs = 100;
+  w.crash_hub(1000);
+  w.start_hub();
+  for (int i = 0; i < 40; ++i) input("net", "image", "bulk" + std::to_string(i), "hyps/c/a/answer");
+  input("net", "image", "single", "hyps/c/b/answer");
+  w.settle();
+  EXPECT_LT(w.answers("single").at(0)["sequence"], w.answers("bulk15").at(0)["sequence"]);
+}
+
 TEST_F(HubInput, InventedSourcesCannotGrowTheQueueWithoutBound) {
   for (int i = 0; i < 30; ++i)
     w.step(UserInput{kNet, Blob::copy_of("image"), "", "", "", std::to_string(i)});

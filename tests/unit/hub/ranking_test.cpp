@@ -112,6 +112,15 @@ TEST(Demand, ABacklogStartsAStreamAndRecurringBurstsProlongIt) {
   }
 }
 
+TEST(Demand, AnAnnouncedStreamStartsWithItsFirstBacklog) {
+  for (const int later_s : {1, 3600}) {
+    Demand demand;
+    demand.expect_stream(Milliseconds(0));
+    EXPECT_FALSE(demand.update(false, Milliseconds(3000), Milliseconds(100)));
+    EXPECT_EQ(demand.update(true, Milliseconds(3000), std::chrono::seconds(later_s)), later_s == 1);
+  }
+}
+
 TEST(Demand, CheckpointsThatWouldWearOutACardStartAStream) {
   for (const int period_s : {5, 300}) {
     Demand demand;
