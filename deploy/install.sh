@@ -5,10 +5,11 @@
 #   deploy/install.sh run     what the programs need: libraries and the Mosquitto broker
 #   deploy/install.sh build   run, and compilers and headers
 #   deploy/install.sh dev     build, and clang and lld for the quicker dev preset
-#   deploy/install.sh test    dev, and what the tests need: clients, ONNX's test data, a container engine,
-#                             clang with libFuzzer, a browser, Python's MQTT and checkers, Prometheus
+#   deploy/install.sh basic-test   dev, and what tests/run.sh needs: ONNX's test data and a few Python modules
+#   deploy/install.sh test    basic-test, and what .ci/run needs: a container engine, a browser, the linters,
+#                             libFuzzer, Prometheus and more
 #   deploy/install.sh bench   build, and what some benchmarks compare hyps with
-#   deploy/install.sh list run|build|dev|test|bench     only prints the packages, as this machine's Debian
+#   deploy/install.sh list SET   only prints the packages, as this machine's Debian
 #                             calls them (elsewhere: as Debian 12 does)
 #
 # Debian starts a broker of its own on 127.0.0.1:1883 when it installs Mosquitto. deploy/compose.yaml
@@ -64,12 +65,15 @@ build=(
   libgtest-dev libgmock-dev
 )
 dev=(clang lld)
+basic_test=(
+  libonnx-testdata python3-onnx python3-numpy python3-pil python3-paho-mqtt procps patch openssl
+)
 test=(
-  libonnx-testdata python3-onnx python3-numpy python3-pil python3-kubernetes systemd systemd-container
+  python3-kubernetes systemd systemd-container
   docker.io docker-compose mmdebstrap
-  procps iproute2 iptables clang-format chromium-headless-shell
-  python3-paho-mqtt python3-zmq mypy flake8 man-db prometheus
-  clang-tidy-22 shellcheck patch openssl qemu-user-static binfmt-support arch-test
+  iproute2 iptables clang-format chromium-headless-shell
+  python3-zmq mypy flake8 man-db prometheus
+  clang-tidy-22 shellcheck qemu-user-static binfmt-support arch-test
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2
   etcd-server keepalived strace e2fsprogs python3-venv zstd
   ansible-core ansible-lint openssh-client dpkg-dev gnupg gpgv
@@ -89,9 +93,10 @@ packages_of() {
     run) printf '%s\n' "${run[@]}" ;;
     build) printf '%s\n' "${run[@]}" "${build[@]}" ;;
     dev) printf '%s\n' "${run[@]}" "${build[@]}" "${dev[@]}" ;;
-    test) printf '%s\n' "${run[@]}" "${build[@]}" "${dev[@]}" "${test[@]}" ;;
+    basic-test) printf '%s\n' "${run[@]}" "${build[@]}" "${dev[@]}" "${basic_test[@]}" ;;
+    test) printf '%s\n' "${run[@]}" "${build[@]}" "${dev[@]}" "${basic_test[@]}" "${test[@]}" ;;
     bench) printf '%s\n' "${run[@]}" "${build[@]}" "${bench[@]}" ;;
-    *) fail "unknown set '$1'; there are run, build, dev, test and bench" ;;
+    *) fail "unknown set '$1'; there are run, build, dev, basic-test, test and bench" ;;
   esac
 }
 
@@ -139,7 +144,7 @@ turn_new_broker_off() {
     echo "install.sh: that failed; to free the port, run 'sudo systemctl disable --now mosquitto'" >&2
 }
 
-[[ $# -ge 1 ]] || fail "usage: install.sh run|build|dev|test|bench"
+[[ $# -ge 1 ]] || fail "usage: install.sh run|build|dev|basic-test|test|bench"
 only_list=no
 if [[ $1 == list ]]; then
   only_list=yes

@@ -28,17 +28,38 @@ mkdir -p build
 : >"${log:?}"
 logged() { "$@" 2>&1 | tee -a "$log"; }
 skip() { echo "SKIPPED: $*" >>"$log"; }
-report_skips() {
+
+# A stage that fails does not keep the later ones from running. Bash ignores `set -e` within its command.
+failed=()
+stage() { # TITLE COMMAND...
+  say "$1"
+  "${@:2}" || failed+=("$1")
+}
+finish() {
   say "Skipped"
-  tests/skips/report.py "$log"
+  tests/skips/report.py "$log" || failed+=("Unexpected skips")
+  if ((${#failed[@]})); then
+    printf 'FAILED: %s\n' "${failed[@]}"
+    exit 1
+  fi
+  say "All tests that ran passed"
+  exit
 }
 
-# Of the tests that pass, it lists only those that took at least ten seconds.
+# It also lists the tests, because two runs of ctest must not discover them at once. A second call waits for the first.
+compile_tests() { # TARGET...
+  flock "build/$preset" -c "cmake --build build/$preset --target $* >build/compiling.log &&
+    ctest --test-dir build/$preset -N >/dev/null 2>&1" || { tail -n 100 build/compiling.log; return 1; }
+}
+
+# Of the tests that pass, it lists only those that took at least ten seconds. Concurrent calls need different folders.
 run_tests() { # FOLDER_IN_BUILD LABELS [more arguments of ctest]
+  local status=0
   ctest --test-dir "build/$1" --label-regex "$2" "${@:3}" --parallel "$jobs" --output-on-failure --no-tests=error \
     --exclude-regex "${long_tests:-^$}" --timeout 900 |
-    sed -uE '/^ *(Start +[0-9]+:|[0-9]+\/[0-9]+ Test +#.* Passed +[0-9]\.)/d; s/\.{10,}/.../'
+    sed -uE '/^ *(Start +[0-9]+:|[0-9]+\/[0-9]+ Test +#.* Passed +[0-9]\.)/d; s/\.{10,}/.../' || status=$?
   cat "build/$1/Testing/Temporary/LastTest.log" >>"$log"
+  return $status
 }
 
 # Runs a command on the CPU time that the tests leave over.
@@ -55,8 +76,10 @@ in_background() { # NAME COMMAND...
   set +m
 }
 wait_for_background() { # NAME
-  wait "${background[$1]}" || { tail -n 200 "build/$1.log"; exit 1; }
+  local status=0
+  wait "${background[$1]}" || { status=$?; tail -n 200 "build/$1.log"; }
   unset "background[$1]"
+  return $status
 }
 show_background() { # NAME
   local status=0

@@ -11,11 +11,12 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150 # Without the cache, it builds every earlier release first.
+    timeout-minutes: 360 # Without the caches, it also builds every earlier release.
     # The tests boot machines and start their own container engine, which needs a real file system.
+    # With cgroup v2, that engine can limit memory only in the host's cgroup namespace.
     container:
       image: node:20-bookworm
-      options: --privileged --init
+      options: --privileged --init --cgroupns=host
       volumes: [/tmp, /var/tmp]
     env:
       CI: "true" # An unexpected skip is a failure.
@@ -45,4 +46,19 @@ jobs:
         with:
           path: build/material
           key: ${{ steps.material.outputs.cache-primary-key }}
+      - uses: actions/cache/restore@v4
+        id: compilers
+        with:
+          path: |
+            ~/.cache/ccache
+            ~/.cache/hyps-tidy
+          key: compilers-bookworm-${{ github.sha }}
+          restore-keys: compilers-bookworm-
       - run: .ci/run
+      - uses: actions/cache/save@v4
+        if: always() && steps.compilers.outputs.cache-primary-key && steps.compilers.outputs.cache-hit != 'true'
+        with:
+          path: |
+            ~/.cache/ccache
+            ~/.cache/hyps-tidy
+          key: ${{ steps.compilers.outputs.cache-primary-key }}

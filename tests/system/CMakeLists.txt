@@ -15,6 +15,12 @@ function(hyps_gateway_tests seconds)
   endforeach()
 endfunction()
 
+# tests/run.sh runs these, and .ci/run all others.
+foreach(part publish stream corrupt)
+  hyps_system_test(recovery_${part} recovery 100 /usr/bin/python3 -B -m unittest ${part}_test)
+  set_tests_properties(recovery_${part} PROPERTIES LABELS main)
+endforeach()
+
 hyps_system_test(released . 450 bash released.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 hyps_system_test(e2e e2e 400 bash run.sh)
 hyps_system_test(page page 250 bash run.sh)
