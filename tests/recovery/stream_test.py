@@ -11,6 +11,9 @@ sys.path.append(str(ROOT / "tests/material"))
 from releases import releases  # noqa: E402
 
 IN_FLIGHT = 20
+# With a smaller network, a busy hub can limit the stream. Copies then gain nothing, so the manager
+# rightly keeps the first plan.
+COMPUTE_BOUND = "inception_v3"
 
 
 class Stream(unittest.TestCase):
@@ -58,7 +61,7 @@ class Stream(unittest.TestCase):
         return workers
 
     def test_it_is_replanned_and_survives_a_worker_and_the_hub(self):
-        self.deploy(4, "40M")
+        self.deploy(4, "64M", network=COMPUTE_BOUND)
         site = self.site
         self.publish(IN_FLIGHT)
         self.stream_until(lambda: len(self.holders()["v01"]) > 1)
@@ -90,8 +93,7 @@ class Stream(unittest.TestCase):
             self.assertIn("compressed-since-hyps-0.6.0", site.log("old"))
 
     def test_a_voted_model_gets_copies_and_each_image_a_quorum(self):
-        # With a smaller network, the hub would limit the stream, and copies would gain nothing.
-        self.deploy(5, "256M", "--replicas", "3", network="resnet50")
+        self.deploy(5, "256M", "--replicas", "3", network=COMPUTE_BOUND)
         self.publish(IN_FLIGHT)
         self.stream_until(lambda: len(self.holders()["v01"]) == 5)
 
