@@ -84,7 +84,8 @@ def configuration(programs: Path) -> str:
 A service reads its settings from a YAML file (`--config`, such as `/etc/hyps/hub.yaml`), from the environment (`HYPS_` and the key in capitals) and from
 `--set key=value`. Later sources override earlier ones, and `--print-config` prints the result. An unknown key or an invalid value is an error.
 
-Sizes accept the binary suffixes K, M and G, so `512M` equals `512Mi`. Lists are written as `[door, yard]` or `door, yard`. `--print-config` also gives each number's range.
+Sizes accept the binary suffixes K, M and G, so `512M` equals `512Mi`. Lists are written as `[door, yard]` or `door, yard`.
+`--print-config` also gives each number's range.
 """
     tables: dict[str, dict[str, str]] = {service: {} for service in SERVICES}
     for service, program in SERVICES.items():

@@ -115,8 +115,8 @@ class Folder(unittest.TestCase):
         listener.loop_start()
         self.addCleanup(listener.loop_stop)
         eventually(lambda: loads)
-        site.hyps("infer", "photos/00000.jpg")
-        site.hyps("infer", "photos")
+        for path in "photos/00000.jpg", "photos":
+            site.hyps("infer", path, "--durability", "full")  # This option avoids the chunks.
         eventually(lambda: len(loads) >= 4)
         self.assertEqual(loads[:4], ["subscribed", None, "stream", None])
 

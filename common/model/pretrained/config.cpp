@@ -27,7 +27,8 @@ const nlohmann::json* Config::find(const char* key) const {
 
 void Config::refuse(const char* key) const {
   static const nlohmann::json kNull;
-  throw unimplemented(key, has(key) ? *find(key) : kNull);
+  const nlohmann::json* value = find(key);
+  throw unimplemented(key, value != nullptr ? *value : kNull);
 }
 
 std::int64_t Config::count(const char* key, std::int64_t usual) const {
@@ -72,7 +73,8 @@ std::int64_t Config::heads(const char* key, std::int64_t usual, std::int64_t wid
 
 Config Config::section(const char* key) const {
   static const nlohmann::json kEmpty = nlohmann::json::object();
-  return Config(has(key) ? *find(key) : kEmpty);
+  const nlohmann::json* value = find(key);
+  return Config(value != nullptr ? *value : kEmpty);
 }
 
 void Config::require_empty(const char* key, const std::vector<std::string>& harmless) const {

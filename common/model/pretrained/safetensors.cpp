@@ -28,7 +28,8 @@ Result<StoredTensor> read_entry(const nlohmann::json& entry, const Blob& data) {
   std::uint64_t elements = 1;
   for (const nlohmann::json& item : entry["shape"]) {
     const auto extent = item.get<std::uint64_t>();
-    if (extent >= kMaxElements || (elements *= extent) >= kMaxElements)
+    elements *= extent;  // It can overflow only if the extent is refused.
+    if (extent >= kMaxElements || elements >= kMaxElements)
       return invalid("it has too many elements");
     tensor.shape.push_back(static_cast<std::int64_t>(extent));
   }

@@ -55,10 +55,10 @@ class VisionTransformer {
   Map positions(const std::string& name, std::int64_t special, std::int64_t rows,
                 std::int64_t columns) {
     const std::int64_t count = s_.weights.shape_of(name, 3)[1];
-    const Map trained = b_.parameter(name, {1, count, width_});
+    Map trained = b_.parameter(name, {1, count, width_});
     const std::int64_t side = std::llround(std::sqrt(std::max<std::int64_t>(0, count - special)));
-    (void)s_.config.count("image_size",
-                          224);  // It refuses a pair, whose patches may fill a square.
+    // This refuses a pair of sizes, whose patches might fill a square.
+    (void)s_.config.count("image_size", 224);
     if (side * side + special != count) throw invalid(name + " is not for a square of patches");
     if (rows == side && columns == side) return trained;
     Map grid = b_.slice(name + ".patches", trained, 1, special, count);

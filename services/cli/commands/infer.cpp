@@ -45,8 +45,7 @@ void add_infer(Cli& cli) {
   const Arguments verb =
       cli.add_verb("infer", "Send images to the cluster and print the results", true);
   verb.option("images", &options->images,
-              "JPEG, PNG, WebP, HEIC, PPM, TensorProto, .npy or .npz files, folders of them, "
-              "videos, or - for "
+              "Image, TensorProto, .npy or .npz files, folders of them, videos, or - for "
               "standard input")
       .required();
   verb.option("--model", &options->manner.model, "Model to use; required if several are deployed");

@@ -74,8 +74,7 @@ Status write_outputs(const std::string& path, const FolderResult& result) {
 Error nothing_to_run_on() {
   return {
       ErrorKind::invalid,
-      "an input is required: hyps run MODEL IMAGE, with a JPEG, PNG, WebP, HEIC, PPM, TensorProto "
-      "(.pb), .npy or .npz"};
+      "an input is required: hyps run MODEL IMAGE, with an image, TensorProto (.pb), .npy or .npz"};
 }
 
 Result<FolderResult> run_fast(const Model& model, const bundle::Fast& fast, int top,
@@ -241,8 +240,7 @@ void add_run(Cli& cli) {
       .required()
       .existing_path("hf:");
   verb.option("image", &options->image,
-              "JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy, or .npz with an array for each "
-              "input")
+              "An image, TensorProto (.pb), .npy, or .npz with an array for each input")
       .existing_path()
       .check([](const std::string& path) {
         std::error_code ignored;

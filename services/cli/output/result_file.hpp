@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "common/api/replies/replies.hpp"
+#include "common/base/blob.hpp"
 #include "common/base/descriptor.hpp"
 
 namespace hyps::cli {
