@@ -93,8 +93,9 @@ std::string help_text(const Grammar& verb, const std::string& path) {
   }
   const bool has_common = std::ranges::count(verb.words, kCommonOptions, &Word::group) > 0;
   const char* others = has_common ? "More options" : "Options";
-  for (const Word& word : verb.words) {
-    if (word.has_name("--help")) continue;
+  std::vector<Word> words = verb.words;
+  std::ranges::stable_sort(words, {}, [](const Word& word) { return word.has_name("--help"); });
+  for (const Word& word : words) {
     const std::string heading = word.group.empty() ? others : word.group;
     add_help_row(sections, word.is_option() ? heading : "Arguments",
                  help_row(term_of(word), explanation_of(word), kOptionColumn));

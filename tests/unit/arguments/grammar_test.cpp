@@ -81,7 +81,8 @@ TEST_F(GrammarOfAProgram, IsHelpWithTheCommonOptionsFirst) {
             "  --most N                So many (1 to 9)\n\n"
             "More options:\n"
             "  -o, --output table|json\n"
-            "                          How [default: table]\n");
+            "                          How [default: table]\n"
+            "  -h, --help              Print this help message and exit\n");
 }
 
 TEST_F(GrammarOfAProgram, NamesValuesInAllVerbs) {
