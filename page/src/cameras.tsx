@@ -1,6 +1,7 @@
 // Shows a card for each camera, with its latest image, health, frame rate and age.
 import {filtered} from './filter';
 import {CropNotices, Framed, outcome} from './jobs';
+import {PicturesOff} from './photo';
 import type {Actions, State} from './state';
 import {ratesOf, type Source} from './sources';
 import {duration, rechecksText} from './words';
@@ -47,7 +48,7 @@ export function Cameras({sources, state, actions}: {sources: Source[]; state: St
   return (
     <>
       <ul class="cameras">{sources.map(source => <Card key={source.key} source={source} state={state} actions={actions} />)}</ul>
-      {state.picturesAllowed === false && <p class="hint dim">Images are off. To show them, start the hub with <code>HYPS_SHOW_PICTURES=true</code>.</p>}
+      {state.picturesAllowed === false && <PicturesOff />}
     </>
   );
 }

@@ -1,7 +1,7 @@
 // Charts how many objects have crossed each line.
 import {useMemo} from 'preact/hooks';
 
-import {axisLimit} from './hour';
+import {axisLimit} from './throughput';
 import type {State} from './state';
 import {csvOf, rowsOf, spanOf, timesOf, type Row} from './tally';
 import {directionName} from './words';

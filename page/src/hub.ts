@@ -148,7 +148,12 @@ export class Hub {
     asked.resolve(reply);
   }
 
-  ask<Reply>(what: string, more: Record<string, string | number | undefined> = {}): Promise<Reply> {
+  /** The broker lets only operators publish on this topic. */
+  askAsOperator<Reply>(what: string, name: string): Promise<Reply> {
+    return this.ask<Reply>(what, {name}, this.own.replace(/[^/]+$/, 'query/out'));
+  }
+
+  ask<Reply>(what: string, more: Record<string, string | number | undefined> = {}, topic = 'hyps/query'): Promise<Reply> {
     const about = String(++this.requests);
     return new Promise<Reply>((resolve, reject) => {
       const end = (reason: string) => {
@@ -156,14 +161,14 @@ export class Hub {
       };
       const send = () => {  // Another number keeps the pieces of two replies apart.
         this.asked.delete(about);
-        this.ask<Reply>(what, more).then(resolve, reject);
+        this.ask<Reply>(what, more, topic).then(resolve, reject);
       };
       this.asked.set(about, {pieces: [], left: -1, resolve: reply => resolve(reply as Reply), reject, send});
       setTimeout(() => end('the hub is not responding'), PATIENCE_MS);
       const query = JSON.stringify({what, ...more, piece_bytes: PIECE_BYTES});
       const properties = {responseTopic: `${this.own}/reply`, correlationData: new TextEncoder().encode(about) as never};
-      this.client.publish('hyps/query', query, {qos: 1, properties}, error => {
-        if (error) end(`the broker does not let this user query the hub: ${error.message}`);
+      this.client.publish(topic, query, {qos: 1, properties}, error => {
+        if (error) end(`the broker does not let this user ${topic === 'hyps/query' ? 'query the hub' : 'act as an operator'}: ${error.message}`);
       });
     });
   }

@@ -1,37 +1,34 @@
-// What has failed and what came of it, beside the results per second.
-import {axisLimit} from './hour';
-import type {State} from './state';
-import {list, moment} from './words';
+// What has failed and what came of it, and the latest votes.
+import {useState} from 'preact/hooks';
 
-export function Incidents({state: {incidents, resultsPerSecond: counts, cluster}}: {state: State}) {
-  const most = axisLimit(Math.max(2, ...counts));
-  const placeOf = (unixMs: number) => 1 - Math.max(0, (cluster?.status.unix_ms ?? 0) - unixMs) / 1000 / counts.length;
-  const marked = incidents.filter(({story, failure, unix_ms}) => (story || failure) && placeOf(unix_ms) >= 0).reverse();
+import type {Incident} from './api';
+import type {Cluster, State} from './state';
+import {list, moment, withoutFingerprint} from './words';
+
+const FIRST_SHOWN = 4;
+const HOUR_MS = 3_600_000;
+
+/** The failures of the last hour, oldest first. The list and the chart number them alike. */
+export const numberedFailures = (incidents: Incident[], nowUnixMs: number) =>
+  incidents.filter(({story, failure, unix_ms}) => (story || failure) && nowUnixMs - unix_ms < HOUR_MS).reverse();
+
+export function Incidents({state: {incidents, isSilent}, cluster: {status}}: {state: State; cluster: Cluster}) {
+  const [showsAll, setShowsAll] = useState(false);
+  const numbered = numberedFailures(incidents, status.unix_ms);
   return (
-    <div class="incidents">
-      <ol class="feed" aria-live="polite" aria-labelledby="incidents" tabIndex={0}>
-        {incidents.length === 0 && <li class="dim">Nothing has failed.</li>}
-        {incidents.map(one => (
+    <>
+      <ol class="incidents" aria-live="polite" aria-labelledby="incidents">
+        {isSilent ? <li class="bad"><time>{moment(status.unix_ms)}</time> The hub has not replied since then.</li>
+          : incidents.length === 0 && <li class="dim">Nothing has failed.</li>}
+        {incidents.slice(0, showsAll ? undefined : FIRST_SHOWN).map(one => (
           <li key={one.unix_ms + one.text} class={one.story || one.failure ? '' : 'dim'}>
-            <time>{moment(one.unix_ms)}</time>{marked.includes(one) && <b class="mark">{marked.indexOf(one) + 1}</b>} {one.story ?? one.text}
-            {one.jobs?.map(job => <> <a href={`#job/${job}`}>job&nbsp;{job.slice(-4)}</a></>)}
+            <time>{moment(one.unix_ms)}</time>{numbered.includes(one) && <b class="mark">{numbered.indexOf(one) + 1}</b>} {withoutFingerprint(one.story ?? one.text)}
+            {one.jobs?.map(job => <> <a href={`#job/${job}`}>job&nbsp;{job}</a></>)}
           </li>
         ))}
       </ol>
-      {counts.length > 0 && (
-        <figure class="chart">
-          <figcaption>Results per second</figcaption>
-          <p class="axis vertical">{[most, most / 2, 0].map(tick => <span key={tick}>{tick}</span>)}</p>
-          <div class="plot">
-            <svg viewBox={`0 0 ${counts.length} ${most}`} preserveAspectRatio="none" aria-hidden="true">
-              <path d={`M0 ${most}${counts.map(count => `V${most - count}h1`).join('')}V${most}z`} />
-            </svg>
-            {marked.map(({unix_ms, text}, i) => <span key={i} title={text} style={{left: `${100 * placeOf(unix_ms)}%`}}><b class="mark">{i + 1}</b></span>)}
-          </div>
-          <p class="axis"><span>2 min ago</span><span>1 min ago</span><span>now</span></p>
-        </figure>
-      )}
-    </div>
+      {incidents.length > FIRST_SHOWN && <button class="link" onClick={() => setShowsAll(!showsAll)}>{showsAll ? 'Show fewer' : `Show all ${incidents.length}`}</button>}
+    </>
   );
 }
 

@@ -26,7 +26,7 @@ export function Outcome({job}: {job: WholeJob}) {
   );
 }
 
-const MOST_SHOWN = 14;
+const MOST_SHOWN = 8;
 
 // New jobs would push the focused one out, so the list stands still while the keyboard is in it.
 export function Jobs({state, actions}: {state: State; actions: Actions}) {
@@ -35,6 +35,7 @@ export function Jobs({state, actions}: {state: State; actions: Actions}) {
   const latest = state.cluster?.jobs.slice(0, MOST_SHOWN) ?? [];
   const isHeld = state.opened || list.current?.querySelector(':focus-visible');
   shown.current = isHeld ? shown.current.map(old => latest.find(({job}) => job === old.job) ?? old) : latest;
+  if (shown.current.length === 0) return <p class="dim">No image has arrived yet.</p>;
   return (
     <ul class="jobs" ref={list}>
       {shown.current.map(job => (

@@ -1,14 +1,16 @@
 // The page: looks at the cluster again and again, and shows it.
 import {render} from 'preact';
 
-import type {Checkpoint, CountedDay, Incident, Job, Minute, Overview, Partition, Picture, Status, WholeJob} from './api';
-import {earlierEvents, MOST_ENTRIES, movesBetween, serviceNews, tell, type Cluster, type Entry} from './feed';
-import {checkAccess, endSession, startSession, Unavailable, useGatewayAt} from './gateway';
+import type {Channel, Checkpoint, CountedDay, Incident, Job, Minute, Overview, Partition, Picture, Status, WholeJob} from './api';
+import {checkAccess, endSession, perform, startSession, Unavailable, useGatewayAt} from './gateway';
 import {Hub} from './hub';
 import {currentUser, savedUser, saveUser, type User} from './login';
+import {byDetail, missingMaps} from './maps';
+import {movesBetween} from './moves';
 import {Page} from './page';
 import {keyOf, latestPerSource} from './sources';
-import {VIEWS, type Actions, type Followed, type State} from './state';
+import {hasFeatureMaps, stagesOf} from './stages';
+import {VIEWS, type Actions, type Cluster, type Sent, type State} from './state';
 import {spanOf} from './tally';
 import {MAX_FOLLOWED_FPS, Tracks} from './tracks';
 import {coverOf, type VisitPage} from './visit';
@@ -24,6 +26,7 @@ const RECENT_MS = 5000;
 const EVENTS_MS = 2000;
 const VISITS_PER_PAGE = 24;
 const COUNTS_MS = 15_000;
+const MAX_INCIDENTS = 100;
 const RECENT_JOBS = 100;
 const THUMBNAILS_PER_POLL = 2;
 const THUMBNAIL_PIXELS = 640;
@@ -33,7 +36,7 @@ const state: State = {
   problem: '',
   at: 0,
   gone: new Set(),
-  feed: [],
+  isSilent: false,
   incidents: [],
   resultsPerSecond: [],
   moves: [],
@@ -51,7 +54,6 @@ const state: State = {
   counts: [],
   eventPictures: new Map(),
 };
-const services = new Map<string, boolean>();  // whether it is online, by its status topic
 let hub: Hub;
 let drawing = false;
 let changedAt = 0;
@@ -66,7 +68,6 @@ function change(news: Partial<State>) {
   });
 }
 
-const announce = (entry: Omit<Entry, 'at'>) => change({feed: [{...entry, at: new Date()}, ...state.feed].slice(0, MOST_ENTRIES)});
 // A gateway's cameras describe themselves.
 const noteSources = (jobs: Job[]) => change({latest: latestPerSource([...state.latest, ...jobs.filter(job => !job.from_gateway)])});
 
@@ -93,11 +94,14 @@ const askForIncidents = () => hub.ask<{incidents: Incident[]}>('incidents').then
 async function withOlder(latest: Incident[]): Promise<Incident[]> {
   const oldest = latest.at(-1);
   const index = state.incidents.findIndex(({unix_ms, text}) => unix_ms === oldest?.unix_ms && text === oldest.text);
-  return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MOST_ENTRIES);
+  return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MAX_INCIDENTS);
 }
 
 async function lookAtCluster() {
-  const overview = await askForOverview();
+  const overview = await askForOverview().catch((error: Error) => {
+    change({isSilent: true});
+    throw error;
+  });
   const {workers, models, partitions, status} = overview;
   const jobs = (overview.jobs as Job[]).sort((a, b) => (b.finished_unix_ms ?? Infinity) - (a.finished_unix_ms ?? Infinity) || 0);
   workers.sort((a, b) => a.id.localeCompare(b.id, 'en', {numeric: true}));  // w2 before w10
@@ -105,12 +109,11 @@ async function lookAtCluster() {
   if (!state.cluster) await lookAtRecentJobs();
   noteSources(jobs);
   const incidents = await withOlder(overview.incidents);
-  const feed = state.cluster ? tell(state.feed, state.cluster, cluster, new Date()) : [...state.feed, ...earlierEvents(cluster, new Date())];
   const now = performance.now();
   const moves = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({at}) => now - at < MOVES_MS)];
   if (!state.view) location.replace(status.cameras ? '#cameras' : '#cluster');
   const previous = state.cluster && {workers: state.cluster.workers, copies: state.cluster.copies, at: state.at};
-  change({cluster, feed, previous, at: now, gone: new Set(), problem: '', isHubDown: false});
+  change({cluster, previous, at: now, gone: new Set(), problem: '', isSilent: false, isHubDown: false});
   change({incidents, moves, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second});
   for (const plan of state.plans.keys()) {
     if (!models.some(model => model.plan === plan)) state.plans.delete(plan);
@@ -128,14 +131,18 @@ async function lookAtHour() {
   change({minutes});
 }
 
+// Other views only need to know whether pictures are allowed.
 async function lookAtPictures() {
-  if (state.view !== 'cameras') return hub.followResults(false);
+  const isOpen = state.view === 'cameras';
+  if (!isOpen) hub.followResults(false);
+  if (!isOpen && state.picturesAllowed) return;
   const reply = await hub.ask<{pictures: Job[]}>('pictures').catch((error: Error) => error);
   if (reply instanceof Error) {
     if (reply.cause === 'unsupported') change({picturesAllowed: false, pictures: new Map()});
     return;
   }
   noteSources(reply.pictures);
+  if (!isOpen) return change({picturesAllowed: true});
   const cameraFps = [...state.reports.values()].reduce((sum, {camera}) => sum + camera.measured_fps, 0);
   const isShown = !document.hidden;
   hub.followResults(isShown && cameraFps <= MAX_FOLLOWED_FPS);
@@ -222,8 +229,23 @@ async function lookAtJobs() {
       Object.assign(followed, {whole}, await hub.ask<{checkpoints: Checkpoint[]}>('checkpoints', {name: followed.job}).catch(() => ({})));
     } catch (error) {
       // An image that was dropped here may still be on its way.
-      if ((error as Error).cause && !followed.url) followed.problem = 'The hub does not keep this job any more.';
+      if ((error as Error).cause && followed !== state.sent) followed.problem = 'The hub does not keep this job any more.';
     }
+    change({});
+  }
+}
+
+// The replay does not wait for the maps, because those of a session take seconds.
+async function lookAtMaps() {
+  const {sent} = state;
+  if (!sent || state.picturesAllowed === false) return;
+  for (const tensor of missingMaps(stagesOf(state.plans.get(sent.whole?.plan ?? '') ?? []), sent)) {
+    if (sent !== state.sent) return;
+    const channels = await actions.fetchChannels(sent.job, tensor).catch(({message}: Error) => {
+      sent.mapsProblem = `A feature map cannot be drawn: ${message}.`;
+      return [];
+    });
+    sent.maps.set(tensor, byDetail(channels));
     change({});
   }
 }
@@ -271,7 +293,7 @@ function connect(user?: User, refusal = 'The broker refuses this name or passwor
     },
     disconnected: () => {
       if (state.connection === 'connecting') explainRefusal();
-      else if (state.connection !== 'password') change({connection: 'lost'});
+      else if (state.connection !== 'password') change({connection: 'lost', isSilent: true});
     },
     refused: () => {
       saveUser();
@@ -285,21 +307,12 @@ function connect(user?: User, refusal = 'The broker refuses this name or passwor
     camera: camera => {
       if (state.removed.has(camera.name) && state.removed.get(camera.name) === camera.revision) return;
       state.removed.delete(camera.name);
-      const hadFailed = state.reports.get(camera.name)?.camera.state === 'failed';
-      const name = camera.display_name || camera.name;
       state.reports.set(camera.name, {camera, at: performance.now()});
-      if (!hadFailed && camera.state === 'failed') announce({text: `${name}: ${camera.problem}`, bad: true});
-      if (hadFailed && camera.state === 'online') announce({text: `${name} is back`});
     },
     status: (service, id, online) => {
-      if (service === 'worker') {
-        if (!online) change({gone: new Set([...state.gone, id])});
-        return;
-      }
-      if (service === 'hub') change({isHubDown: !online});
-      const known = services.get(`${service}/${id}`);
-      services.set(`${service}/${id}`, online);
-      if (online !== (known ?? true)) announce({...serviceNews(service, id, online), undated: known === undefined});
+      if (service === 'worker' && !online) change({gone: new Set([...state.gone, id])});
+      // The hub may return with other settings.
+      if (service === 'hub') change(online ? {isHubDown: false, picturesAllowed: undefined} : {isHubDown: true, isSilent: true});
     },
     changed: () => {
       changedAt = performance.now();
@@ -331,14 +344,13 @@ const actions: Actions = {
   },
   show: model => change({shown: model}),
   send: async (model, file) => {
-    if (state.sent?.url) URL.revokeObjectURL(state.sent.url);
+    if (state.sent) URL.revokeObjectURL(state.sent.url);
     const picture = new Uint8Array(await file.arrayBuffer());
-    // Keeping an uncut model's outputs would change how it runs.
-    const isSplit = state.cluster?.models.some(({name, partitions, windows, then}) => name === model && partitions > 3 && !windows && !then);
-    const job = hub.send(model, picture, file.name, Boolean(isSplit), problem => {
+    const keepsMaps = state.cluster?.models.some(one => one.name === model && hasFeatureMaps(one));
+    const job = hub.send(model, picture, file.name, Boolean(keepsMaps), problem => {
       if (state.sent === sent) change({sent: Object.assign(sent, {problem})});
     });
-    const sent: Followed = {url: URL.createObjectURL(file), job};
+    const sent: Sent = {job, model, url: URL.createObjectURL(file), maps: new Map()};
     change({sent});
     looks[1]?.();
   },
@@ -347,6 +359,13 @@ const actions: Actions = {
     change({opened: job ? {job} : undefined});
     looks[1]?.();
   },
+  // The hub does not know that a session's connection is an operator's, so the gateway asks for it.
+  fetchChannels: async (job, tensor) => {
+    const name = `${job}/${tensor}`;
+    const reply: {channels: Channel[]} = currentUser()?.session ? JSON.parse(await perform('channels', {name})) : await hub.askAsOperator('channels', name);
+    return reply.channels;
+  },
+  showCameraTabs: () => change({showsCameraTabs: true}),
   showForm: form => change({form}),
   forget: ({name, revision}) => {
     state.removed.set(name, revision);
@@ -367,6 +386,7 @@ const looks: (() => void)[] = [];
 function followAddress() {
   const [kind, name] = location.hash.slice(1).split('/');
   const view = kind === 'job' ? 'cluster' : kind === 'visit' ? 'visits' : VIEWS.find(one => one === kind);
+  if (view && view !== 'cluster') actions.showCameraTabs();
   change({view: view ?? state.view, form: undefined, visit: undefined, opened: kind === 'job' && name ? {job: name} : undefined});
   looks.forEach(look => look());
 }
@@ -382,4 +402,5 @@ looks.push(
   repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
   repeat(async () => (state.view === 'cameras' ? lookAtRecentJobs() : undefined), whileSeen(RECENT_MS)),
   repeat(lookAtHour, whileSeen(COUNTS_MS)),
+  repeat(lookAtMaps, whileSeen(QUICK_LOOK_MS)),
 );

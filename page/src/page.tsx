@@ -1,22 +1,21 @@
 import type {ComponentChildren} from 'preact';
-import {useEffect, useRef, useState} from 'preact/hooks';
+import {useState} from 'preact/hooks';
 
 import {Cameras} from './cameras';
+import {WithCode} from './code';
 import {Counts, downloadCounts} from './counts';
-import type {Cluster} from './feed';
 import {FormPanel} from './forms';
-import {Hour} from './hour';
 import {Incidents, Votes} from './incidents';
-import {Framed, Jobs} from './jobs';
+import {Jobs} from './jobs';
 import {savedUser} from './login';
-import {VIEWS, type Actions, type State} from './state';
+import {Network} from './network';
+import {VIEWS, type Actions, type Cluster, type State} from './state';
 import {Panel} from './panel';
-import {Plan} from './plan';
 import {plainSource, ratesOf, sourcesOf} from './sources';
+import {Throughput} from './throughput';
 import {JobView} from './timeline';
-import {Topology} from './topology';
 import {Filters, VisitPanel, Visits} from './visits';
-import {moment, plural} from './words';
+import {plural} from './words';
 
 interface Props {
   state: State;
@@ -32,7 +31,7 @@ interface SectionProps {
 }
 
 function Section({title, wide, extra, button, children}: SectionProps) {
-  const id = title === 'Cluster' ? 'topology' : title.toLowerCase().replace(/ /g, '-');  // The address #cluster must not scroll.
+  const id = title.toLowerCase();
   return (
     <section aria-labelledby={id} class={wide ? 'wide' : ''}>
       <header><h2 id={id}>{title}</h2>{extra}{button && <button class="button" onClick={button.onClick}>{button.text}</button>}</header>
@@ -69,11 +68,21 @@ function Advice({text}: {text: string}) {
   } catch {
     if (isDismissed) return null;  // The browser blocks storage.
   }
-  return <p class="advice">{text.split('`').map((part, i) => i % 2 ? <code>{part}</code> : part)} <button class="link" onClick={() => setDismissed(true)}>Dismiss</button></p>;
+  return <p class="advice"><WithCode text={text} /> <button class="link" onClick={() => setDismissed(true)}>Dismiss</button></p>;
 }
 
 const OPEN = 'This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it, ' +
   'run `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with the package.';
+
+function Tabs({state, actions}: Props) {
+  const hasCameraTabs = state.showsCameraTabs || state.cluster?.status.cameras || state.reports.size > 0 || state.latest.length > 0;
+  return (
+    <nav>
+      {VIEWS.slice(0, hasCameraTabs ? undefined : 1).map(view => <a key={view} href={`#${view}`} aria-current={view === state.view ? 'page' : undefined}>{view}</a>)}
+      {!hasCameraTabs && <button class="link" onClick={actions.showCameraTabs}>Show camera tabs</button>}
+    </nav>
+  );
+}
 
 function Head({state, actions}: Props) {
   const {connection, cluster, problem} = state;
@@ -84,9 +93,9 @@ function Head({state, actions}: Props) {
   return (
     <header class="head">
       <h1>hyps</h1>
-      {status && <nav>{VIEWS.map(view => <a key={view} href={`#${view}`} aria-current={view === state.view ? 'page' : undefined}>{view}</a>)}</nav>}
+      {status && <Tabs state={state} actions={actions} />}
       {state.isHubDown && <p class="badge bad">hub offline</p>}
-      {status && !state.isHubDown && (
+      {status && !state.isSilent && (
         <ul class="summary">
           <li class="badge">{plural(status.workers_online, 'worker')} online</li>
           {status.workers_quarantined.length > 0 && <li class="badge bad">{status.workers_quarantined.length} of them quarantined</li>}
@@ -102,7 +111,7 @@ function Head({state, actions}: Props) {
         </ul>
       )}
       {savedUser() && <button class="button" onClick={actions.logOut}>Log out</button>}
-      {trouble && <p class="bad" role="alert">{trouble}</p>}
+      {trouble && <p class="bad" role="alert"><WithCode text={trouble} /></p>}
       {status?.control?.problem && <p class="advice">{status.control.problem}</p>}
       {status?.access === 'open' && !status.loopback_only && <Advice text={OPEN} />}
       {status?.advice?.map(line => <Advice key={line} text={line} />)}
@@ -110,54 +119,12 @@ function Head({state, actions}: Props) {
   );
 }
 
-function Drop({state, actions, model}: Props & {model: string}) {
-  const [isOver, setOver] = useState(false);
-  const {sent} = state;
-  const take = (files?: FileList | null) => files?.[0] && actions.send(model, files[0]);
-  const element = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    const onDrag = (event: DragEvent) => {
-      if (document.querySelector('dialog')) return;  // Its form may take the file.
-      event.preventDefault();
-      setOver(event.type === 'dragover');
-      if (event.type === 'drop') take(event.dataTransfer?.files);
-    };
-    const listening = new AbortController();
-    for (const type of ['dragover', 'dragleave', 'drop'] as const) addEventListener(type, onDrag, {signal: listening.signal});
-    return () => listening.abort();
-  }, [model]);
-  useEffect(() => void (sent && element.current?.scrollIntoView()), [sent?.job]);
-  return (
-    <div ref={element} class={`drop ${isOver ? 'over' : ''}`}>
-      <label class="button">
-        Choose an image for {model}, or drop it on this page
-        <input type="file" accept="image/*" onChange={event => { take(event.currentTarget.files); event.currentTarget.value = ''; }} />
-      </label>
-      {sent?.url && (
-        <div class="sent">
-          <Framed src={sent.url} answer={sent.whole?.answer} alt="the uploaded image" />
-          <JobView followed={sent} />
-        </div>
-      )}
-    </div>
-  );
-}
-
-const Feed = ({state}: {state: State}) => (
-  <div class="feed" role="log" tabIndex={0} aria-labelledby="cluster-events">
-    {state.feed.length === 0 && <p class="dim">No recent events.</p>}
-    {state.feed.map(({at, text, bad, undated, job}, i) => (
-      <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{undated ? 'Earlier' : moment(at.getTime())}</time> {job ? <a href={`#job/${job}`}>{text}</a> : text}</p>
-    ))}
-  </div>
-);
-
 function CamerasView({state, actions, cluster}: Props & {cluster: Cluster}) {
   const now = performance.now();
   const plain = state.latest.filter(latest => cluster.models.some(({name}) => name === latest.model) && !state.removed.has(latest.source ?? ''))
-    .map(latest => plainSource(latest, state.recent, cluster.status.unix_ms + now - state.at));
+    .map(latest => plainSource(latest, state.isSilent ? [] : state.recent, cluster.status.unix_ms + now - state.at));
   return (
-    <Section title="Cameras" wide extra={<span class="dim">{ratesOf(cluster.status.frames ?? {})}</span>}
+    <Section title="Cameras" wide extra={!state.isSilent && <span class="dim">{ratesOf(cluster.status.frames ?? {})}</span>}
              button={{text: 'Add camera', onClick: () => actions.showForm({kind: 'add-camera'})}}>
       <Cameras sources={sourcesOf(plain, [...state.reports.values()], now)} state={state} actions={actions} />
     </Section>
@@ -183,30 +150,27 @@ function VisitsView({state, actions}: Props) {
 
 function ClusterView({state, actions, cluster}: Props & {cluster: Cluster}) {
   const {opened} = state;
-  const models = cluster.models.map(({name}) => name);
-  const model = models.find(name => name === state.shown) ?? models[0];
-  const written = cluster.status.disk_written_bytes_per_day;
-  const disk = written !== undefined && <span class="dim">{(written / 1e9).toFixed(1)} GB written per day at this rate</span>;
+  const {models} = cluster;
+  const model = models.find(({name}) => name === state.shown) ?? models[0];
   const choice = models.length > 1 && (
-    <select aria-label="Model" value={model} onChange={event => actions.show(event.currentTarget.value)}>
-      {models.map(name => <option key={name}>{name}</option>)}
+    <select aria-label="Model" value={model?.name} onChange={event => actions.show(event.currentTarget.value)}>
+      {models.map(({name}) => <option key={name}>{name}</option>)}
     </select>
   );
+  const unknown = state.isSilent && <p class="dim">There are no figures while the hub is silent.</p>;
+  const hasVotes = state.verdicts.length > 0;
   return (
     <>
-      <Section title="Cluster" wide extra={choice || <span class="dim">{model}</span>}
+      <Section title="Network" wide extra={choice || <span>{model?.name}</span>}
                button={{text: 'Deploy model', onClick: () => actions.showForm({kind: 'deploy'})}}>
         {!model && <p>No model is deployed: <code>hyps deploy MODEL.onnx</code></p>}
-        <Topology state={state} actions={actions} cluster={cluster} model={model ?? 'MODEL'} />
+        <Network state={state} actions={actions} cluster={cluster} model={model} />
       </Section>
-      <Section title="Incidents" wide><Incidents state={state} /></Section>
-      {state.verdicts.length > 0 && <Section title="Votes"><Votes state={state} /></Section>}
-      <Section title="Jobs" wide={state.verdicts.length === 0}><Jobs state={state} actions={actions} /></Section>
-      {model && <Section title="Try an image" wide><Drop state={state} actions={actions} model={model} /></Section>}
-      {model && <Section title="Plan" wide><Plan state={state} model={model} /></Section>}
-      <Section title="Cluster events"><Feed state={state} /></Section>
-      <Section title="Last hour" extra={disk}><Hour minutes={state.minutes} /></Section>
-      {opened && <Panel title={opened.whole?.name || `Job ${opened.job}`} onClose={() => actions.open()}><JobView followed={opened} /></Panel>}
+      <Section title="Incidents"><Incidents state={state} cluster={cluster} /></Section>
+      <Section title="Throughput">{unknown || <Throughput state={state} cluster={cluster} />}</Section>
+      <Section title="Jobs" wide={!hasVotes}>{unknown || <Jobs state={state} actions={actions} />}</Section>
+      {hasVotes && <Section title="Votes"><Votes state={state} /></Section>}
+      {opened && <Panel title={opened.whole?.name || `Job ${opened.job}`} onClose={() => actions.open()}><JobView followed={opened} actions={actions} /></Panel>}
     </>
   );
 }

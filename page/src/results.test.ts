@@ -37,3 +37,12 @@ test('puts a worker’s numbered tasks into one row, and a lost task into its ow
     .map(([partition, worker, failure]) => ({partition, worker, failure}) as Span);
   assert.deepEqual(rowsOf(spans).map(({name, worker}) => `${name} ${worker}`), ['windows ×2 w1', 'windows[1] w1', 'windows[1] w2', 'report w1']);
 });
+
+test('puts agreeing replicas into one row, and an outvoted one into its own', () => {
+  const spans = [['w1', 'agreed'], ['w2', 'outvoted'], ['w3', 'stored'], ['w4', 'unused']].map(([worker, outcome]) => ({partition: 'v01', worker, outcome}) as Span);
+  assert.deepEqual(rowsOf(spans).map(({name, worker, agreed, spans}) => [name, worker, agreed, spans.length]), [['v01', 'w3', ['w1'], 3], ['v01', 'w2', [], 1]]);
+});
+
+test('shows a class’s probability, and never a logit as a percentage', () => {
+  assert.deepEqual([{score: 7.61, probability: 0.5}, {score: 7.61}].map(found => resultText({top: [{id: 0, label: 'cat', ...found}]})), ['cat 50 %', 'cat 7.61']);
+});

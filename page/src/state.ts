@@ -1,11 +1,11 @@
 // What the page shows, and what its parts may do.
-import type {Camera, Checkpoint, Copy, CountedDay, Incident, Job, Minute, Partition, Picture, Verdict, Visit, WholeJob, Worker} from './api';
-import type {Cluster, Entry, Move} from './feed';
+import type {Camera, Channel, Checkpoint, Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, Visit, WholeJob, Worker} from './api';
+import type {Move} from './moves';
 import type {Report} from './sources';
 import type {Tracks} from './tracks';
 import type {VisitFilter, VisitPage} from './visit';
 
-export const VIEWS = ['cameras', 'visits', 'cluster'] as const;
+export const VIEWS = ['cluster', 'cameras', 'visits'] as const;
 export type View = typeof VIEWS[number];
 
 export type Form =
@@ -14,12 +14,27 @@ export type Form =
   | {kind: 'forget-visits'; name: string; visit: string}
   | {kind: 'drain' | 'undrain'; worker: string};
 
+export interface Cluster {
+  workers: Worker[];
+  models: Model[];
+  copies: Copy[];
+  jobs: Job[];
+  status: Status;
+}
+
 export interface Followed {
   job: string;
-  url?: string;  // Of its image, if that was dropped here.
   problem?: string;
   whole?: WholeJob;
   checkpoints?: Checkpoint[];
+}
+
+/** The job of a photo that was dropped here. */
+export interface Sent extends Followed {
+  model: string;
+  url: string;
+  maps: Map<string, Channel[]>;  // By tensor.
+  mapsProblem?: string;
 }
 
 export interface State {
@@ -29,10 +44,10 @@ export interface State {
   previous?: {workers: Worker[]; copies: Copy[]; at: number};  // for rates
   at: number;
   gone: Set<string>;  // workers that the broker has just said to be gone
-  feed: Entry[];
   incidents: Incident[];
   resultsPerSecond: number[];
   moves: Move[];
+  isSilent: boolean;  // The hub is not replying, so `cluster` is outdated.
   isHubDown?: boolean;
   plans: Map<string, Partition[]>;  // by id
   shown?: string;                   // the model that was chosen
@@ -43,12 +58,13 @@ export interface State {
   reports: Map<string, Report>;  // by camera name
   latest: Job[];                 // one for each source
   recent: Job[];
-  sent?: Followed;
+  sent?: Sent;
   opened?: Followed;
   form?: Form;
   tracks: Tracks;
   removed: Map<string, string | undefined>;  // The revisions of cameras that were removed here, by name.
   view?: View;  // It is unknown until the address or the cluster suggests one.
+  showsCameraTabs?: boolean;  // The user has asked for them, or opened one of their addresses.
   visitFilter: VisitFilter;
   visitPage: VisitPage;
   visit?: Visit;  // It is open.
@@ -62,6 +78,8 @@ export interface Actions {
   show(model: string): void;
   send(model: string, file: File): void;
   open(job?: string): void;
+  fetchChannels(job: string, tensor: string): Promise<Channel[]>;
+  showCameraTabs(): void;
   showForm(form?: Form): void;
   forget(camera: Camera): void;
   filterVisits(filter: VisitFilter): void;

@@ -1,21 +1,28 @@
 // A job's attempts over time, and its checkpoints.
-import {useLayoutEffect, useRef, useState} from 'preact/hooks';
+import {useState} from 'preact/hooks';
 
 import type {Channel, Checkpoint, Span, WholeJob} from './api';
-import {perform} from './gateway';
 import {Outcome} from './jobs';
-import type {Followed} from './state';
-import {bytes, duration, list, sentence} from './words';
+import {Plane} from './maps';
+import type {Actions, Followed} from './state';
+import {bytes, duration, list, sentence, withoutFingerprint} from './words';
 
 // A job can have hundreds of numbered tasks, such as windows[3]. Those of one partition share a row on each worker, unless they failed.
+// A replica that agreed, or was not needed, shares the row of the attempt whose output was stored.
 export function rowsOf(spans: Span[]) {
-  const rows = new Map<string | number, Span & {name: string; spans: Span[]}>();
-  for (const [i, span] of spans.entries()) {
-    const stem = span.partition.match(/^(.*)\[\d+\]$/)?.[1];
-    const key = stem && !span.failure ? `${stem} ${span.worker} ${span.text}` : i;
-    const row = rows.get(key);
-    if (row) row.name = `${stem} ×${row.spans.push(span)}`;
-    else rows.set(key, {...span, name: span.partition, spans: [span]});
+  const rows = new Map<string | number, Span & {name: string; spans: Span[]; agreed: string[]}>();
+  const storedFor = ({partition, outcome}: Span) =>
+    (outcome === 'agreed' || outcome === 'unused' ? spans.findLast(other => other.partition === partition && other.outcome === 'stored') : undefined);
+  for (const span of spans) {
+    const main = storedFor(span) ?? span;
+    const stem = main.partition.match(/^(.*)\[\d+\]$/)?.[1];
+    const key = stem && !main.failure ? `${stem} ${main.worker} ${main.text}` : spans.indexOf(main);
+    const row = rows.get(key) ?? {...main, name: main.partition, spans: [], agreed: []};
+    rows.set(key, row);
+    row.spans.push(span);
+    if (span !== main && span.outcome === 'agreed' && !row.agreed.includes(span.worker)) row.agreed.push(span.worker);
+    const tasks = new Set(row.spans.map(({partition}) => partition)).size;
+    if (tasks > 1) row.name = `${stem} ×${tasks}`;
   }
   return [...rows.values()];
 }
@@ -28,18 +35,18 @@ function Timeline({job}: {job: WholeJob}) {
   const resumptions = job.timeline.filter(({event}) => event === 'resumed' || event === 'recovered');
   return (
     <div class="timeline">
-      {job.story && <p class="advice story">{job.story}</p>}
+      {job.story && <p class="advice story">{withoutFingerprint(job.story)}</p>}
       <ol>
         {rowsOf(job.spans ?? []).map((row, i) => (
           <li key={i} class={`${row.outcome} ${row.failure ? 'failure' : row.saved ? 'saved' : row.again ? 'again' : ''}`}>
             <span>{row.name} <span class="dim">{row.name && 'on '}{row.worker}</span></span>
             <span class="track">
-              {row.spans.map(({partition, from_ms, to_ms}, n) => (
-                <span key={n} title={`${partition}: ${duration(to_ms - from_ms)}`} style={{left: percent(from_ms), width: `max(3px, ${percent(to_ms - from_ms)})`}} />
+              {row.spans.map(({partition, worker, outcome, from_ms, to_ms}, n) => (
+                <span key={n} class={outcome} title={`${partition}: ${worker}, ${duration(to_ms - from_ms)}`} style={{left: percent(from_ms), width: `max(3px, ${percent(to_ms - from_ms)})`}} />
               ))}
               {resumptions.map(({n, ms}) => <i key={n} style={{left: percent(ms)}} />)}
             </span>
-            <span class="fate">{markOf(row)} {row.text}</span>
+            <span class="fate">{markOf(row)} {row.text}{row.agreed.length > 0 && `; ${list(row.agreed)} agreed`}</span>
           </li>
         ))}
       </ol>
@@ -54,19 +61,10 @@ function Timeline({job}: {job: WholeJob}) {
   );
 }
 
-function Plane({channel: {index, width, height, pixels}}: {channel: Channel}) {
-  const canvas = useRef<HTMLCanvasElement>(null);
-  useLayoutEffect(() => {
-    const rgba = [...atob(pixels)].flatMap(byte => [...Array<number>(3).fill(byte.charCodeAt(0)), 255]);
-    canvas.current?.getContext('2d')?.putImageData(new ImageData(new Uint8ClampedArray(rgba), width, height), 0, 0);
-  }, [pixels]);
-  return <canvas ref={canvas} width={width} height={height} role="img" aria-label={`Channel ${index}`} title={`Channel ${index}`} />;
-}
-
-function CheckpointRow({job, checkpoint}: {job: string; checkpoint: Checkpoint}) {
+function CheckpointRow({job, checkpoint, actions}: {job: string; checkpoint: Checkpoint; actions: Actions}) {
   const {partition, worker, tensor, shape, digest, agree, differ, kept} = checkpoint;
   const [drawn, setDrawn] = useState<Channel[] | Error>([]);
-  const draw = () => perform('channels', {name: `${job}/${tensor}`}).then(reply => setDrawn(JSON.parse(reply).channels), setDrawn);
+  const draw = () => actions.fetchChannels(job, tensor).then(setDrawn, setDrawn);
   const votes = `${list(agree)} agreed${differ.length > 0 ? `, ${list(differ)} differed` : ''}`;
   return (
     <li title={tensor}>
@@ -77,11 +75,11 @@ function CheckpointRow({job, checkpoint}: {job: string; checkpoint: Checkpoint})
   );
 }
 
-export const JobView = ({followed: {job, problem, whole, checkpoints = []}}: {followed: Followed}) => (
+export const JobView = ({followed: {job, problem, whole, checkpoints = []}, actions}: {followed: Followed; actions: Actions}) => (
   <div class="job">
     <div role="status">{whole && !problem ? <Outcome job={whole} /> : <p class={problem ? 'bad' : 'answer'}>{problem ?? 'waiting'}</p>}</div>
     {whole && <Timeline job={whole} />}
     {checkpoints.length > 0 && <h3 class="hint">Checkpoints</h3>}
-    <ul class="checkpoints">{checkpoints.map(one => <CheckpointRow key={job + one.tensor} job={job} checkpoint={one} />)}</ul>
+    <ul class="checkpoints">{checkpoints.map(one => <CheckpointRow key={job + one.tensor} job={job} checkpoint={one} actions={actions} />)}</ul>
   </div>
 );

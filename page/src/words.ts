@@ -68,5 +68,8 @@ export function nameFor(typed: string, taken: string[]): string {
 
 export const sentence = (clause: string) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
 
+/** The hub's stories quote a worker's processor, libraries and compiler. `hyps describe job` still shows them. */
+export const withoutFingerprint = (story: string) => story.replace(/(numerics fingerprint) \([^)]*\)/g, '$1');
+
 export const shellWords = (words: string[]) =>
   words.map(word => (/^[\w=,.-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');

@@ -263,6 +263,28 @@
     return n2.__v.__b - t3.__v.__b;
   }, e = /* @__PURE__ */ Symbol(), l = /(PointerCapture)$|Capture$/i, c = 0, a = {}, s = 0;
 
+  // src/login.ts
+  var KEY = "hyps-user";
+  var current;
+  var currentUser = () => current;
+  function savedUser() {
+    try {
+      return JSON.parse(sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? "null") ?? void 0;
+    } catch {
+      return void 0;
+    }
+  }
+  function saveUser(user) {
+    current = user;
+    try {
+      if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
+      else sessionStorage.removeItem(KEY);
+      if (user?.session) localStorage.setItem(KEY, JSON.stringify(user));
+      else localStorage.removeItem(KEY);
+    } catch {
+    }
+  }
+
   // src/words.ts
   function bytes(count) {
     for (const [size, unit] of [[2 ** 30, "GB"], [2 ** 20, "MB"], [2 ** 10, "KB"]]) {
@@ -305,105 +327,8 @@
     return name;
   }
   var sentence = (clause) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
+  var withoutFingerprint = (story) => story.replace(/(numerics fingerprint) \([^)]*\)/g, "$1");
   var shellWords = (words) => words.map((word) => /^[\w=,.-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(" ");
-
-  // src/feed.ts
-  var MOST_ENTRIES = 100;
-  function workersNews(before, after) {
-    const entries = [];
-    const known = new Map(before.workers.map((worker) => [worker.id, worker]));
-    for (const worker of after.workers) {
-      const old = known.get(worker.id);
-      const { id } = worker;
-      if (!old && worker.online) entries.push({ text: `${id} has joined` });
-      if (!old?.draining && worker.draining) entries.push({ text: `${id} is being drained: its partitions move to others` });
-      if (worker.problem && worker.problem !== old?.problem) entries.push({ text: `${id}: ${worker.problem}`, bad: true });
-    }
-    return entries;
-  }
-  function moves(before, after) {
-    const online = new Set(after.workers.filter((worker) => worker.online).map((worker) => worker.id));
-    const counts = /* @__PURE__ */ new Map();
-    for (const old of before.copies) {
-      const copies = after.copies.filter((copy) => copy.plan === old.plan && copy.partition === old.partition);
-      const next = copies.find((copy) => copy.worker && copy.worker !== old.worker);
-      if (!online.has(old.worker) || !next || copies.some((copy) => copy.worker === old.worker)) continue;
-      const way = `from ${old.worker} to ${next.worker}`;
-      counts.set(way, (counts.get(way) ?? 0) + 1);
-    }
-    return [...counts].map(([way, count]) => ({ text: `${plural(count, "partition")} moved ${way}` }));
-  }
-  function modelsNews(before, after) {
-    const entries = [];
-    for (const model of after.models) {
-      const old = before.models.find(({ name }) => name === model.name);
-      if (model.plan !== old?.plan && model.plan) {
-        entries.push({ text: `${model.name} runs in ${plural(model.partitions, "partition")}` });
-      }
-      const bad = model.state !== "waiting" || model.fits_nowhere || after.status.workers_online === 0;
-      if (model.problem && model.problem !== old?.problem) entries.push({ text: `${model.name}: ${model.problem}`, bad });
-    }
-    for (const { name } of before.models) {
-      if (!after.models.some((model) => model.name === name)) entries.push({ text: `${name} was removed` });
-    }
-    return entries;
-  }
-  function jobsNews(before, after) {
-    const known = new Set(before.jobs.filter((job) => job.state === "failed").map(({ job }) => job));
-    const errors = /* @__PURE__ */ new Map();
-    for (const { job, state: state2, error, name, source } of after.jobs) {
-      if (state2 === "failed" && !known.has(job)) errors.set(error, [...errors.get(error) ?? [], name || source || `job ${job}`]);
-    }
-    const entries = [...errors].map(([error, jobs]) => ({ text: `${jobs.length === 1 ? jobs[0] : `${jobs.length} jobs`} failed: ${error}`, bad: true }));
-    const { accepting, problem } = after.status;
-    if (!accepting && before.status.accepting) entries.push({ text: `new jobs are refused: ${problem}`, bad: true });
-    if (accepting && !before.status.accepting) entries.push({ text: "new jobs are accepted again" });
-    return entries;
-  }
-  function controlNews(before, after) {
-    const [old, leader] = [before, after].map(({ status }) => status.control?.leader);
-    return old && leader && leader !== old ? [{ text: `${leader} was elected as the new leader` }] : [];
-  }
-  function serviceNews(service, id, online) {
-    const name = id === service ? `the ${service}` : `the ${service} ${id}`;
-    if (online) return { text: `${name} is back${service === "hub" ? ": jobs resume from their checkpoints" : ""}` };
-    return { text: `${name} is offline${service === "hub" ? ": jobs wait for it" : ""}`, bad: true };
-  }
-  function tell(feed, before, after, at) {
-    const entries = [controlNews, workersNews, moves, modelsNews, jobsNews].flatMap((news) => news(before, after));
-    return [...entries.map((entry) => ({ ...entry, at })).reverse(), ...feed].slice(0, MOST_ENTRIES);
-  }
-  var earlierEvents = ({ models, jobs }, at) => [
-    ...models.filter(({ state: state2 }) => state2 === "failed").map(({ name, problem }) => ({ at, text: `${name}: ${problem}`, bad: true, undated: true })),
-    ...jobs.filter(({ state: state2 }) => state2 === "failed").map(({ job, name, source, error, finished_unix_ms }) => ({ at: new Date(finished_unix_ms), text: `${name || (source ? `a frame from ${source}` : `job ${job}`)} failed: ${error}`, bad: true, job }))
-  ];
-  function movesBetween(before, after, at) {
-    const keyOf2 = ({ plan, partition, worker }) => `${plan}/${partition}/${worker}`;
-    const [old, current2] = [new Set(before.map(keyOf2)), new Set(after.map(keyOf2))];
-    return before.filter((copy) => copy.worker && !current2.has(keyOf2(copy))).map(({ plan, partition, worker }) => ({ plan, partition, from: worker, to: after.find((copy) => copy.plan === plan && copy.partition === partition && !old.has(keyOf2(copy)))?.worker, at }));
-  }
-
-  // src/login.ts
-  var KEY = "hyps-user";
-  var current;
-  var currentUser = () => current;
-  function savedUser() {
-    try {
-      return JSON.parse(sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? "null") ?? void 0;
-    } catch {
-      return void 0;
-    }
-  }
-  function saveUser(user) {
-    current = user;
-    try {
-      if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
-      else sessionStorage.removeItem(KEY);
-      if (user?.session) localStorage.setItem(KEY, JSON.stringify(user));
-      else localStorage.removeItem(KEY);
-    } catch {
-    }
-  }
 
   // src/gateway.ts
   var NoGateway = class extends Error {
@@ -588,7 +513,11 @@
       if (reply.error && reply.kind) return asked.reject(new Error(reply.error, { cause: reply.kind }));
       asked.resolve(reply);
     }
-    ask(what, more = {}) {
+    /** The broker lets only operators publish on this topic. */
+    askAsOperator(what, name) {
+      return this.ask(what, { name }, this.own.replace(/[^/]+$/, "query/out"));
+    }
+    ask(what, more = {}, topic = "hyps/query") {
       const about = String(++this.requests);
       return new Promise((resolve, reject) => {
         const end = (reason) => {
@@ -596,14 +525,14 @@
         };
         const send = () => {
           this.asked.delete(about);
-          this.ask(what, more).then(resolve, reject);
+          this.ask(what, more, topic).then(resolve, reject);
         };
         this.asked.set(about, { pieces: [], left: -1, resolve: (reply) => resolve(reply), reject, send });
         setTimeout(() => end("the hub is not responding"), PATIENCE_MS);
         const query = JSON.stringify({ what, ...more, piece_bytes: PIECE_BYTES });
         const properties = { responseTopic: `${this.own}/reply`, correlationData: new TextEncoder().encode(about) };
-        this.client.publish("hyps/query", query, { qos: 1, properties }, (error) => {
-          if (error) end(`the broker does not let this user query the hub: ${error.message}`);
+        this.client.publish(topic, query, { qos: 1, properties }, (error) => {
+          if (error) end(`the broker does not let this user ${topic === "hyps/query" ? "query the hub" : "act as an operator"}: ${error.message}`);
         });
       });
     }
@@ -771,6 +700,72 @@
     return "function" == typeof t3 ? t3(n2) : t3;
   }
 
+  // src/stages.ts
+  function stagesOf(partitions) {
+    const stages = [];
+    const stageOf = /* @__PURE__ */ new Map();
+    for (const partition of partitions) {
+      const index = 1 + Math.max(-1, ...partition.inputs.map(({ name }) => stageOf.get(name) ?? -1));
+      partition.outputs.forEach(({ name }) => stageOf.set(name, index));
+      stages[index] = [...stages[index] ?? [], partition];
+    }
+    return stages;
+  }
+  var hasLayers = ({ kind }) => ["vertical", "horizontal", "tile"].includes(kind);
+  var layersOf = (partitions) => [...new Set(partitions.filter(hasLayers).flatMap(({ layers }) => layers))];
+  function shortName(layer, all) {
+    const name = layer.replace(/^\/(.+)\/[^/]+$/, "$1");
+    const prefixes = [...name.matchAll(/[./](?=\D)/g)].map(({ index }) => name.slice(0, index + 1));
+    const isCommon = (prefix) => all.filter((other) => other.replace(/^\//, "").startsWith(prefix)).length > Math.max(1, all.length / 2);
+    return name.slice(prefixes.findLast((prefix) => !/\d[./]$/.test(prefix) && isCommon(prefix))?.length);
+  }
+  var ROLES = { ingest: "decode", report: "result", join: "merge" };
+  function labelOf(partition, all) {
+    if (!hasLayers(partition) || partition.layers.length === 0) return ROLES[partition.kind] ?? partition.name;
+    const [first, last] = [0, -1].map((end) => 1 + all.indexOf(partition.layers.at(end) ?? ""));
+    return first === last ? `layer ${first}` : `layers ${first}–${last}`;
+  }
+  var hasFeatureMaps = ({ partitions, windows, then }) => partitions > 3 && !windows && !then;
+  var areaOf = ({ shape }) => shape.slice(2).reduce((area, side) => area * side, 1);
+  var featureMapOf = (partition) => hasLayers(partition) ? partition.outputs.filter(({ name }) => !name.startsWith("@")).sort((a4, b) => areaOf(b) - areaOf(a4))[0] : void 0;
+  var shapeText = ({ shape }) => shape.length > 2 ? shape.slice(1).join("×") : `${shape.at(-1) ?? 1} values`;
+  var elementBytes = (type) => Number(type.match(/\d+/)?.[0] ?? 8) / 8;
+  var outputBytes = (stage) => stage.flatMap(({ outputs }) => outputs).reduce((sum, { type, shape }) => sum + shape.reduce((size, side) => size * side, elementBytes(type)), 0);
+
+  // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
+  var f3 = /* @__PURE__ */ Symbol.for("pv");
+  var o3 = 0;
+  function a3(t3, e3, n2, u3, a4, i3) {
+    e3 || (e3 = {});
+    var c3, l3, p3 = e3;
+    if ("ref" in p3 && "function" != typeof t3) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
+    var s3 = { type: t3, props: p3, key: n2, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
+    return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
+  }
+
+  // src/maps.tsx
+  var MAPS_PER_STAGE = 4;
+  var shadesOf = ({ pixels }) => new Set(atob(pixels)).size;
+  var byDetail = (channels) => channels.toSorted((a4, b) => shadesOf(b) - shadesOf(a4));
+  var missingMaps = (stages, { maps, checkpoints = [] }) => stages.flatMap((stage) => stage.slice(0, MAPS_PER_STAGE)).flatMap((partition) => featureMapOf(partition)?.name ?? []).filter((name) => !maps.has(name) && checkpoints.some(({ tensor, kept }) => kept && tensor === name));
+  var channelsOf = (partition, sent) => sent.maps.get(featureMapOf(partition)?.name ?? "") ?? [];
+  var colourOf = (shade) => [20 + shade ** 2 / 278, 24 + 0.85 * shade, 70 + 110 * Math.sin(shade / 81), 255];
+  function Plane({ channel: { index, width, height, pixels } }) {
+    const canvas = _2(null);
+    d2(() => {
+      const rgba = [...atob(pixels)].flatMap((byte) => colourOf(byte.charCodeAt(0)));
+      canvas.current?.getContext("2d")?.putImageData(new ImageData(new Uint8ClampedArray(rgba), width, height), 0, 0);
+    }, [pixels, width, height]);
+    return /* @__PURE__ */ a3("canvas", { ref: canvas, width, height, role: "img", "aria-label": `Channel ${index}`, title: `Channel ${index}` });
+  }
+
+  // src/moves.ts
+  function movesBetween(before, after, at) {
+    const keyOf2 = ({ plan, partition, worker }) => `${plan}/${partition}/${worker}`;
+    const [old, current2] = [new Set(before.map(keyOf2)), new Set(after.map(keyOf2))];
+    return before.filter((copy) => copy.worker && !current2.has(keyOf2(copy))).map(({ plan, partition, worker }) => ({ plan, partition, from: worker, to: after.find((copy) => copy.plan === plan && copy.partition === partition && !old.has(keyOf2(copy)))?.worker, at }));
+  }
+
   // src/filter.ts
   var GROUPS = new Map(Object.entries({
     person: "person,people,pedestrian",
@@ -818,22 +813,11 @@
   var nestedBoxes = ({ then = {} }) => Object.values(then).flatMap(({ detections = [] }) => detections).flatMap((inner) => [inner, ...nestedBoxes(inner)]);
   var cropNotices = ({ crops = {} }) => Object.entries(crops).filter(([, { omitted }]) => omitted > 0).map(([model, { limit, omitted }]) => `${model} skipped ${plural(omitted, "object")}, because its limit is ${plural(limit, "crop")} per image.`);
 
-  // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
-  var f3 = /* @__PURE__ */ Symbol.for("pv");
-  var o3 = 0;
-  function a3(t3, e3, n2, u3, a4, i3) {
-    e3 || (e3 = {});
-    var c3, l3, p3 = e3;
-    if ("ref" in p3 && "function" != typeof t3) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
-    var s3 = { type: t3, props: p3, key: n2, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
-    return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
-  }
-
   // src/overlay.tsx
   var MAX_OUTLINED = 300;
   var MAX_DETAILED = 20;
   var LIMBS = [[0, 1], [0, 2], [1, 3], [2, 4], [5, 6], [5, 7], [7, 9], [6, 8], [8, 10], [5, 11], [6, 12], [11, 12], [11, 13], [13, 15], [12, 14], [14, 16]];
-  var colourOf = ({ id, track }) => `hsl(${(50 + (track ?? id) * 137) % 360} 100% 72%)`;
+  var colourOf2 = ({ id, track }) => `hsl(${(50 + (track ?? id) * 137) % 360} 100% 72%)`;
   function stripesOf({ box: [x1, y1, x22, y22], width, height, runs }) {
     const [across, down] = [(x22 - x1) / width, (y22 - y1) / height];
     const stripes = [];
@@ -889,13 +873,13 @@
         /* @__PURE__ */ a3("polyline", { points: path.join(" ") }),
         /* @__PURE__ */ a3("circle", { cx: path.at(-1)?.[0], cy: path.at(-1)?.[1], r: size / 4 })
       ] }),
-      objects.slice(MAX_DETAILED, MAX_OUTLINED).map((found) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: /* @__PURE__ */ a3(Outline, { found }) })),
-      findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: [
+      objects.slice(MAX_DETAILED, MAX_OUTLINED).map((found) => /* @__PURE__ */ a3("g", { style: { color: colourOf2(found) }, children: /* @__PURE__ */ a3(Outline, { found }) })),
+      findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf2(found) }, children: [
         found.mask && /* @__PURE__ */ a3("path", { d: stripesOf(found.mask).map(({ x: x3, y: y3, w: w2, h: h3 }) => `M${x3} ${y3}h${w2}v${h3}h${-w2}z`).join("") }),
         /* @__PURE__ */ a3(Outline, { found }),
         /* @__PURE__ */ a3(Keypoints, { found, radius: size / 6 })
       ] }, i3)),
-      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": found.box ? Math.max(size / 2, Math.min(size, (found.box[3] - found.box[1]) / 2)) : size, style: { color: colourOf(found) }, children: captionOf(found) }))
+      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": found.box ? Math.max(size / 2, Math.min(size, (found.box[3] - found.box[1]) / 2)) : size, style: { color: colourOf2(found) }, children: captionOf(found) }))
     ] });
   }
 
@@ -911,13 +895,14 @@
       /* @__PURE__ */ a3(CropNotices, { answer: job.answer })
     ] });
   }
-  var MOST_SHOWN = 14;
+  var MOST_SHOWN = 8;
   function Jobs({ state: state2, actions: actions2 }) {
     const list2 = _2(null);
     const shown = _2([]);
     const latest = state2.cluster?.jobs.slice(0, MOST_SHOWN) ?? [];
     const isHeld = state2.opened || list2.current?.querySelector(":focus-visible");
     shown.current = isHeld ? shown.current.map((old) => latest.find(({ job }) => job === old.job) ?? old) : latest;
+    if (shown.current.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: "No image has arrived yet." });
     return /* @__PURE__ */ a3("ul", { class: "jobs", ref: list2, children: shown.current.map((job) => /* @__PURE__ */ a3("li", { class: job.state, children: [
       /* @__PURE__ */ a3("button", { onClick: () => actions2.open(job.job), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
       /* @__PURE__ */ a3(
@@ -945,6 +930,65 @@
       answer && /* @__PURE__ */ a3(Overlay, { answer, camera, path })
     ] });
   }
+
+  // src/photo.tsx
+  function Photo({ model, sent, hasArrived, actions: actions2 }) {
+    const [isDragged, setDragged] = s2(false);
+    const element = _2(null);
+    const take = (files) => files?.[0] && actions2.send(model, files[0]);
+    y2(() => {
+      const onDrag = (event) => {
+        if (document.querySelector("dialog")) return;
+        event.preventDefault();
+        setDragged(event.type === "dragover");
+        if (event.type === "drop") take(event.dataTransfer?.files);
+      };
+      const listening = new AbortController();
+      for (const type of ["dragover", "dragleave", "drop"]) addEventListener(type, onDrag, { signal: listening.signal });
+      return () => listening.abort();
+    }, [model]);
+    y2(() => void (sent && element.current?.scrollIntoView({ block: "nearest" })), [sent?.job]);
+    const job = sent?.whole && (hasArrived || sent.whole.state === "failed") ? sent.whole : void 0;
+    return /* @__PURE__ */ a3("div", { ref: element, class: `photo ${sent ? "sent" : ""} ${isDragged ? "dragged" : ""}`, children: [
+      !sent && /* @__PURE__ */ a3("p", { children: [
+        /* @__PURE__ */ a3("b", { children: "Drop a photo here" }),
+        " to follow it through the network."
+      ] }),
+      /* @__PURE__ */ a3("figure", { children: [
+        sent && /* @__PURE__ */ a3(Framed, { src: sent.url, answer: job?.answer, alt: "the dropped photo" }, sent.job),
+        /* @__PURE__ */ a3("div", { role: "status", children: sent?.problem ? /* @__PURE__ */ a3("p", { class: "bad", children: sent.problem }) : job && /* @__PURE__ */ a3(Outcome, { job }) })
+      ] }),
+      /* @__PURE__ */ a3("p", { class: "buttons", children: [
+        /* @__PURE__ */ a3("label", { class: sent ? "link" : "button", children: [
+          sent ? "Another photo" : "Choose a photo",
+          /* @__PURE__ */ a3("input", { type: "file", accept: "image/*", onChange: (event) => {
+            take(event.currentTarget.files);
+            event.currentTarget.value = "";
+          } })
+        ] }),
+        sent?.whole && /* @__PURE__ */ a3("button", { class: "link", onClick: () => actions2.open(sent.job), children: "Timeline" }),
+        job?.state === "done" && /* @__PURE__ */ a3("span", { class: "dim", children: [
+          "really took ",
+          duration(job.latency_ms)
+        ] })
+      ] })
+    ] });
+  }
+  var PicturesOff = () => /* @__PURE__ */ a3("p", { class: "hint dim", children: [
+    "Pictures are off. To turn them on, restart the cluster with ",
+    /* @__PURE__ */ a3("code", { children: "HYPS_SHOW_PICTURES=true hyps up" }),
+    " or with ",
+    /* @__PURE__ */ a3("code", { children: "deploy/cluster.sh up --set hub.show_pictures=true …" }),
+    ". With Compose, put ",
+    /* @__PURE__ */ a3("code", { children: "SHOW_PICTURES=true" }),
+    " into ",
+    /* @__PURE__ */ a3("code", { children: "deploy/.env" }),
+    ". With the package, put ",
+    /* @__PURE__ */ a3("code", { children: "show_pictures: true" }),
+    " into ",
+    /* @__PURE__ */ a3("code", { children: "/etc/hyps/hub.yaml" }),
+    ". Either file takes effect when you start the cluster again."
+  ] });
 
   // src/sources.ts
   var MAX_SOURCES = 24;
@@ -1035,50 +1079,97 @@
     ] });
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3("ul", { class: "cameras", children: sources.map((source) => /* @__PURE__ */ a3(Card, { source, state: state2, actions: actions2 }, source.key)) }),
-      state2.picturesAllowed === false && /* @__PURE__ */ a3("p", { class: "hint dim", children: [
-        "Images are off. To show them, start the hub with ",
-        /* @__PURE__ */ a3("code", { children: "HYPS_SHOW_PICTURES=true" }),
-        "."
-      ] })
+      state2.picturesAllowed === false && /* @__PURE__ */ a3(PicturesOff, {})
     ] });
   }
 
-  // src/hour.tsx
+  // src/code.tsx
+  var WithCode = ({ text }) => /* @__PURE__ */ a3($, { children: text.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part) });
+
+  // src/incidents.tsx
+  var FIRST_SHOWN = 4;
+  var HOUR_MS = 36e5;
+  var numberedFailures = (incidents, nowUnixMs) => incidents.filter(({ story, failure, unix_ms }) => (story || failure) && nowUnixMs - unix_ms < HOUR_MS).reverse();
+  function Incidents({ state: { incidents, isSilent }, cluster: { status } }) {
+    const [showsAll, setShowsAll] = s2(false);
+    const numbered = numberedFailures(incidents, status.unix_ms);
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3("ol", { class: "incidents", "aria-live": "polite", "aria-labelledby": "incidents", children: [
+        isSilent ? /* @__PURE__ */ a3("li", { class: "bad", children: [
+          /* @__PURE__ */ a3("time", { children: moment(status.unix_ms) }),
+          " The hub has not replied since then."
+        ] }) : incidents.length === 0 && /* @__PURE__ */ a3("li", { class: "dim", children: "Nothing has failed." }),
+        incidents.slice(0, showsAll ? void 0 : FIRST_SHOWN).map((one) => /* @__PURE__ */ a3("li", { class: one.story || one.failure ? "" : "dim", children: [
+          /* @__PURE__ */ a3("time", { children: moment(one.unix_ms) }),
+          numbered.includes(one) && /* @__PURE__ */ a3("b", { class: "mark", children: numbered.indexOf(one) + 1 }),
+          " ",
+          withoutFingerprint(one.story ?? one.text),
+          one.jobs?.map((job) => /* @__PURE__ */ a3($, { children: [
+            " ",
+            /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: [
+              "job ",
+              job
+            ] })
+          ] }))
+        ] }, one.unix_ms + one.text))
+      ] }),
+      incidents.length > FIRST_SHOWN && /* @__PURE__ */ a3("button", { class: "link", onClick: () => setShowsAll(!showsAll), children: showsAll ? "Show fewer" : `Show all ${incidents.length}` })
+    ] });
+  }
+  var Votes = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: "votes", children: state2.verdicts.slice(0, 8).map(({ unix_ms, job, partition, agree, differ }) => /* @__PURE__ */ a3("li", { class: differ.length > 0 ? "bad" : "", children: [
+    /* @__PURE__ */ a3("time", { children: moment(unix_ms) }),
+    /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: partition }),
+    ": ",
+    list(agree) || "no worker",
+    " agree",
+    agree.length < 2 && "s",
+    differ.length > 0 && `, ✕ ${list(differ)} ${differ.length === 1 ? "differs" : "differ"}`
+  ] }, `${job}${partition}${unix_ms}`)) });
+
+  // src/throughput.tsx
   var MINUTES = 60;
   function axisLimit(value) {
     const step = 2 * 10 ** Math.floor(Math.log10(value / 2));
     return Math.ceil(value / step) * step;
   }
-  function Chart({ minutes, of, unit, title }) {
-    const most = axisLimit(Math.max(2, ...minutes.map(of)));
-    return /* @__PURE__ */ a3("figure", { class: "chart", children: [
-      /* @__PURE__ */ a3("figcaption", { children: title }),
-      /* @__PURE__ */ a3("p", { class: "axis vertical", children: [most, most / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: unit(tick) }, tick)) }),
-      /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${MINUTES * 10} 100`, preserveAspectRatio: "none", "aria-hidden": "true", children: minutes.map((minute) => {
-        const height = Math.max(2, 100 * of(minute) / most);
-        return /* @__PURE__ */ a3("rect", { x: (MINUTES - 1 - minute.minutes_ago) * 10 + 1, width: 8, y: 100 - height, height, children: /* @__PURE__ */ a3("title", { children: `${plural(minute.minutes_ago, "minute")} ago: ${unit(of(minute))}` }) }, minute.minutes_ago);
-      }) }),
-      /* @__PURE__ */ a3("p", { class: "axis", children: [
-        /* @__PURE__ */ a3("span", { children: "60 min ago" }),
-        /* @__PURE__ */ a3("span", { children: "30 min ago" }),
-        /* @__PURE__ */ a3("span", { children: "now" })
-      ] })
-    ] });
-  }
-  function Hour({ minutes }) {
+  function Throughput({ state: { minutes, resultsPerSecond, incidents }, cluster: { status } }) {
+    const [wantsHour, setWantsHour] = s2(false);
+    const isHour = wantsHour || resultsPerSecond.length === 0;
+    const counts = isHour ? Array.from({ length: MINUTES }, (_3, i3) => minutes.find(({ minutes_ago }) => minutes_ago === MINUTES - 1 - i3)?.done ?? 0) : resultsPerSecond;
+    const spanMinutes = isHour ? MINUTES : counts.length / 60;
+    const limit = axisLimit(Math.max(2, ...counts));
+    const placeOf = (unixMs) => 1 - Math.max(0, status.unix_ms - unixMs) / 6e4 / spanMinutes;
     const done = minutes.reduce((sum, minute) => sum + minute.done, 0);
     const failed = minutes.reduce((sum, minute) => sum + minute.failed, 0);
-    const mean = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
+    const meanMs = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
+    const written = status.disk_written_bytes_per_day;
     return /* @__PURE__ */ a3($, { children: [
-      /* @__PURE__ */ a3("p", { children: [
-        plural(done, "image"),
-        " processed",
-        done > 0 && ` in ${duration(mean)} on average`,
-        failed > 0 && `, ${failed} failed`
+      /* @__PURE__ */ a3("figure", { class: "chart", children: [
+        /* @__PURE__ */ a3("figcaption", { children: [
+          "Results per ",
+          isHour ? "minute" : "second",
+          " ",
+          resultsPerSecond.length > 0 && /* @__PURE__ */ a3("button", { class: "link", onClick: () => setWantsHour(!isHour), children: [
+            "Show ",
+            isHour ? "two minutes" : "the last hour"
+          ] })
+        ] }),
+        /* @__PURE__ */ a3("p", { class: "axis vertical", children: [limit, limit / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: tick }, tick)) }),
+        /* @__PURE__ */ a3("div", { class: "plot", children: [
+          /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${counts.length} ${limit}`, preserveAspectRatio: "none", "aria-hidden": "true", children: /* @__PURE__ */ a3("path", { d: `M0 ${limit}${counts.map((count) => `V${limit - count}h1`).join("")}V${limit}z` }) }),
+          numberedFailures(incidents, status.unix_ms).map(({ unix_ms, text }, i3) => placeOf(unix_ms) >= 0 && /* @__PURE__ */ a3("span", { title: text, style: { left: `${100 * placeOf(unix_ms)}%` }, children: /* @__PURE__ */ a3("b", { class: "mark", children: i3 + 1 }) }, i3))
+        ] }),
+        /* @__PURE__ */ a3("p", { class: "axis", children: [
+          [spanMinutes, spanMinutes / 2].map((ago) => /* @__PURE__ */ a3("span", { children: [
+            Math.round(ago),
+            " min ago"
+          ] }, ago)),
+          /* @__PURE__ */ a3("span", { children: "now" })
+        ] })
       ] }),
-      /* @__PURE__ */ a3("div", { class: "charts", children: [
-        /* @__PURE__ */ a3(Chart, { minutes, of: ({ done: done2 }) => done2, unit: String, title: "Images per minute" }),
-        /* @__PURE__ */ a3(Chart, { minutes, of: ({ mean_ms }) => mean_ms, unit: duration, title: "Mean latency" })
+      /* @__PURE__ */ a3("p", { class: "hint dim", children: [
+        done + failed > 0 && `The last hour had ${plural(done, "result")}${done > 0 ? `, in ${duration(meanMs)} on average` : ""}${failed > 0 ? `, and ${plural(failed, "failed job")}` : ""}. `,
+        done > 0 && written !== void 0 && `At this rate, the hub writes ${(written / 1e9).toFixed(1)} GB per day.`
       ] })
     ] });
   }
@@ -1114,7 +1205,7 @@
 
   // src/tally.ts
   var QUARTER_MS = 9e5;
-  var HOUR_MS = 36e5;
+  var HOUR_MS2 = 36e5;
   var DAY_MS = 864e5;
   var MAX_DAYS = 800;
   var GROUPS2 = [
@@ -1125,12 +1216,12 @@
   function spanOf({ since_unix_ms, until_unix_ms }, now) {
     const until = Math.min(until_unix_ms ?? Infinity, startOfDay(now, 1));
     const since = Math.max(since_unix_ms ?? startOfDay(new Date(until - 1), -6), until - MAX_DAYS * DAY_MS);
-    return { since, until, by: until - since <= 2 * DAY_MS + HOUR_MS ? "hour" : "day" };
+    return { since, until, by: until - since <= 2 * DAY_MS + HOUR_MS2 ? "hour" : "day" };
   }
   var timeOf = (unixMs, by) => localInput(unixMs).replace(/T(\d+):.*/, by === "hour" ? " $1:00" : "");
   function timesOf({ since, until, by }) {
     const times = /* @__PURE__ */ new Set();
-    for (let at = since; at < until; at += by === "hour" ? QUARTER_MS : 6 * HOUR_MS) times.add(timeOf(at, by));
+    for (let at = since; at < until; at += by === "hour" ? QUARTER_MS : 6 * HOUR_MS2) times.add(timeOf(at, by));
     return since < until ? [...times.add(timeOf(until - 1, by))] : [];
   }
   function rowsOf(days, { since, until, by }, { name, label = "" }) {
@@ -1158,13 +1249,13 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
 `).join("")}`;
 
   // src/counts.tsx
-  var colourOf2 = (index) => `hsl(${(210 + index * 137) % 360} 60% 52%)`;
+  var colourOf3 = (index) => `hsl(${(210 + index * 137) % 360} 60% 52%)`;
   function sums(rows, keyOf2) {
     const totals = /* @__PURE__ */ new Map();
     for (const row of rows) totals.set(keyOf2(row), (totals.get(keyOf2(row)) ?? 0) + row.count);
     return totals;
   }
-  function Chart2({ title, rows, times, labels }) {
+  function Chart({ title, rows, times, labels }) {
     const most = axisLimit(Math.max(2, ...sums(rows, ({ time: time2 }) => time2).values()));
     const counts = sums(rows, ({ time: time2, label }) => time2 + label);
     const bars = times.flatMap((time2, column) => {
@@ -1172,7 +1263,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       return labels.filter((label) => counts.has(time2 + label)).map((label) => {
         const count = counts.get(time2 + label) ?? 0;
         y3 -= 100 * count / most;
-        return /* @__PURE__ */ a3("rect", { x: column * 10 + 1, width: 8, y: y3, height: 100 * count / most, style: { fill: colourOf2(labels.indexOf(label)) }, children: /* @__PURE__ */ a3("title", { children: `${time2}: ${count} ${label}` }) }, time2 + label);
+        return /* @__PURE__ */ a3("rect", { x: column * 10 + 1, width: 8, y: y3, height: 100 * count / most, style: { fill: colourOf3(labels.indexOf(label)) }, children: /* @__PURE__ */ a3("title", { children: `${time2}: ${count} ${label}` }) }, time2 + label);
       });
     });
     return /* @__PURE__ */ a3("figure", { class: "chart", children: [
@@ -1188,7 +1279,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         /* @__PURE__ */ a3("span", { children: times.at(-1) })
       ] }),
       /* @__PURE__ */ a3("p", { class: "axis keys", children: [...sums(rows, ({ label }) => label)].map(([label, count]) => /* @__PURE__ */ a3("span", { children: [
-        /* @__PURE__ */ a3("i", { style: { color: colourOf2(labels.indexOf(label)) }, children: "■" }),
+        /* @__PURE__ */ a3("i", { style: { color: colourOf3(labels.indexOf(label)) }, children: "■" }),
         " ",
         count,
         " ",
@@ -1210,7 +1301,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const titleOf = ({ camera, line }) => `${line} at ${state2.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
     const named = rows.map((row) => ({ ...row, direction: directionName(state2.reports.get(row.camera)?.camera, row.line, row.direction) }));
     const labels = [...new Set(rows.map(({ label }) => label))].sort();
-    return /* @__PURE__ */ a3("div", { class: "charts", children: [...new Set(rows.map(titleOf))].sort().map((title) => /* @__PURE__ */ a3(Chart2, { title, rows: named.filter((row) => titleOf(row) === title), times: timesOf(span), labels }, title)) });
+    return /* @__PURE__ */ a3("div", { class: "charts", children: [...new Set(rows.map(titleOf))].sort().map((title) => /* @__PURE__ */ a3(Chart, { title, rows: named.filter((row) => titleOf(row) === title), times: timesOf(span), labels }, title)) });
   }
 
   // src/panel.tsx
@@ -1612,142 +1703,339 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     return /* @__PURE__ */ a3(Panel, { title, onClose: () => actions2.showForm(), children: body });
   }
 
-  // src/incidents.tsx
-  function Incidents({ state: { incidents, resultsPerSecond: counts, cluster } }) {
-    const most = axisLimit(Math.max(2, ...counts));
-    const placeOf = (unixMs) => 1 - Math.max(0, (cluster?.status.unix_ms ?? 0) - unixMs) / 1e3 / counts.length;
-    const marked = incidents.filter(({ story, failure, unix_ms }) => (story || failure) && placeOf(unix_ms) >= 0).reverse();
-    return /* @__PURE__ */ a3("div", { class: "incidents", children: [
-      /* @__PURE__ */ a3("ol", { class: "feed", "aria-live": "polite", "aria-labelledby": "incidents", tabIndex: 0, children: [
-        incidents.length === 0 && /* @__PURE__ */ a3("li", { class: "dim", children: "Nothing has failed." }),
-        incidents.map((one) => /* @__PURE__ */ a3("li", { class: one.story || one.failure ? "" : "dim", children: [
-          /* @__PURE__ */ a3("time", { children: moment(one.unix_ms) }),
-          marked.includes(one) && /* @__PURE__ */ a3("b", { class: "mark", children: marked.indexOf(one) + 1 }),
-          " ",
-          one.story ?? one.text,
-          one.jobs?.map((job) => /* @__PURE__ */ a3($, { children: [
-            " ",
-            /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: [
-              "job ",
-              job.slice(-4)
-            ] })
-          ] }))
-        ] }, one.unix_ms + one.text))
+  // src/devices.tsx
+  var MARKS = { offline: "✕ ", down: "✕ ", silent: "✕ ", unreachable: "✕ ", quarantined: "⚠ ", slow: "▼ " };
+  var Lane = ({ row, name, condition, facts = [], problem, action, worker }) => /* @__PURE__ */ a3("li", { class: `lane ${condition.replace(" ", "-")}`, style: { gridRow: row }, "data-worker": worker, children: /* @__PURE__ */ a3("div", { children: [
+    /* @__PURE__ */ a3("h3", { children: [
+      name,
+      " ",
+      /* @__PURE__ */ a3("span", { class: "condition", children: [
+        MARKS[condition],
+        condition
       ] }),
-      counts.length > 0 && /* @__PURE__ */ a3("figure", { class: "chart", children: [
-        /* @__PURE__ */ a3("figcaption", { children: "Results per second" }),
-        /* @__PURE__ */ a3("p", { class: "axis vertical", children: [most, most / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: tick }, tick)) }),
-        /* @__PURE__ */ a3("div", { class: "plot", children: [
-          /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${counts.length} ${most}`, preserveAspectRatio: "none", "aria-hidden": "true", children: /* @__PURE__ */ a3("path", { d: `M0 ${most}${counts.map((count) => `V${most - count}h1`).join("")}V${most}z` }) }),
-          marked.map(({ unix_ms, text }, i3) => /* @__PURE__ */ a3("span", { title: text, style: { left: `${100 * placeOf(unix_ms)}%` }, children: /* @__PURE__ */ a3("b", { class: "mark", children: i3 + 1 }) }, i3))
+      action
+    ] }),
+    /* @__PURE__ */ a3("p", { class: "facts dim", children: facts.map((fact) => fact && /* @__PURE__ */ a3("span", { children: [
+      fact,
+      " "
+    ] })) }),
+    problem && /* @__PURE__ */ a3("p", { class: "bad", children: /* @__PURE__ */ a3(WithCode, { text: problem }) })
+  ] }) });
+  function conditionOf({ id, online, reputation, draining, slow, tasks }, state2) {
+    if (state2.isSilent) return "unknown";
+    if (!online || state2.gone.has(id)) return "offline";
+    return reputation.quarantined ? "quarantined" : draining ? "draining" : slow ? "slow" : tasks ? "busy" : "ready";
+  }
+  var loadText = (fraction) => `load ${Math.round(100 * fraction)} %`;
+  function loadOf(worker, { previous, at }) {
+    const old = previous?.workers.find(({ id }) => id === worker.id);
+    return old && previous ? Math.min(1, Math.max(0, worker.compute_ms - old.compute_ms) / Math.max(1, at - previous.at)) : 0;
+  }
+  function factsOf(worker, state2, { copies, workers }, model) {
+    const own = copies.filter((copy) => copy.worker === worker.id);
+    const weights = own.reduce((sum, { plan, partition }) => sum + (state2.plans.get(plan)?.find(({ name }) => name === partition)?.weight_bytes ?? 0), 0);
+    const others = own.filter((copy) => copy.model !== model).length;
+    const first = workers.find(({ machine }) => machine && machine === worker.machine) ?? worker;
+    return [
+      `${bytes(weights)} of weights ${weights > worker.memory_bytes ? "take turns in" : "in"} ${bytes(worker.memory_bytes)}`,
+      loadText(loadOf(worker, state2)),
+      `${worker.zone} zone`,
+      first === worker ? worker.arriving_bytes_per_s > 0 && `link ${bytes(worker.arriving_bytes_per_s)}/s` : `on ${first.id}’s machine`,
+      others > 0 && `${plural(others, "partition")} of other models`,
+      worker.reputation.lies > 0 && plural(worker.reputation.lies, "wrong output"),
+      worker.reputation.quarantined && `its votes do not count until ${worker.reputation.agreements_needed ?? 10} in a row agree`
+    ];
+  }
+  function WorkerLane({ row, worker, model, cluster, state: state2, actions: actions2 }) {
+    const { id, draining, problem } = worker;
+    const condition = conditionOf(worker, state2);
+    const verb = draining ? "Resume" : "Drain";
+    return /* @__PURE__ */ a3(
+      Lane,
+      {
+        row,
+        name: id,
+        worker: id,
+        condition,
+        problem,
+        facts: ["unknown", "offline"].includes(condition) ? [] : factsOf(worker, state2, cluster, model),
+        action: /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${verb} ${id}`, onClick: () => actions2.showForm({ kind: draining ? "undrain" : "drain", worker: id }), children: verb })
+      }
+    );
+  }
+  function AcceleratorLane({ row, accelerator, isSilent }) {
+    const { name, address, model, state: state2, problem, host, compute_ms, load } = accelerator;
+    const figures = state2 === "serving" && !isSilent ? [loadText(load), `${Math.round(compute_ms)} ms per image`] : [];
+    return /* @__PURE__ */ a3(
+      Lane,
+      {
+        row,
+        name,
+        condition: isSilent ? "unknown" : state2 === "trial" ? "on trial" : state2.replace("_", " "),
+        problem: state2 === "starting" ? "" : problem,
+        facts: [`accelerator for ${model} at ${address}${host && `, through ${host}`}`, ...figures]
+      }
+    );
+  }
+  function HubLane({ row, model, cluster: { status, copies }, state: state2 }) {
+    const name = status.control ? `Hub on ${status.control.leader}` : "Hub";
+    if (state2.isSilent) return /* @__PURE__ */ a3(Lane, { row, name, condition: state2.isHubDown ? "down" : "silent" });
+    const needsVoter = copies.some(({ plan, replicas, replica_mode }) => plan === model?.plan && replicas > 1 && replica_mode !== "standby");
+    return /* @__PURE__ */ a3(
+      Lane,
+      {
+        row,
+        name,
+        condition: "ready",
+        problem: needsVoter && status.voters === 0 ? "No voter compares the replicas." : "",
+        facts: [`${plural(status.jobs_running, "job")} running, ${status.jobs_waiting} waiting`, needsVoter && status.voters > 0 && "a voter compares the replicas"]
+      }
+    );
+  }
+
+  // src/journey.tsx
+  var MAX_STEP_MS = 900;
+  var MAX_REPLAY_MS = 5e3;
+  var allowsMotion = () => !matchMedia("(prefers-reduced-motion: reduce)").matches;
+  var stepMsOf = (stages) => allowsMotion() ? Math.min(MAX_STEP_MS, MAX_REPLAY_MS / stages.length) : 0;
+  var hasPassed = (stage, job) => job?.state === "done" || stage.every(({ name }) => job?.spans?.some(({ partition, outcome: outcome2 }) => partition === name && outcome2 === "stored"));
+  function workerOf({ name }, job) {
+    const spans = job?.spans?.filter(({ partition }) => partition.replace(/\[\d+\]$/, "") === name);
+    return (spans?.findLast(({ outcome: outcome2 }) => outcome2 === "stored") ?? spans?.at(-1))?.worker;
+  }
+  function useStep(stages, sent) {
+    const [reached, setReached] = s2({ job: "", step: 0 });
+    const step = reached.job === sent?.job ? reached.step : 0;
+    const stage = stages[step];
+    const canAdvance = stage && hasPassed(stage, sent?.whole);
+    y2(() => {
+      if (!sent || !canAdvance) return;
+      const timer = setTimeout(() => setReached({ job: sent.job, step: step + 1 < stages.length ? step + 1 : Infinity }), stepMsOf(stages));
+      return () => clearTimeout(timer);
+    }, [sent?.job, step, canAdvance]);
+    return step;
+  }
+  function selectorOf(partition, job) {
+    if (!partition) return ".photo";
+    const any = `[data-partition="${CSS.escape(partition.name)}"]`;
+    const own = `[data-holder="${CSS.escape(workerOf(partition, job) ?? "")}"] ${any}`;
+    return document.querySelector(own) ? own : any;
+  }
+  function Traveller({ from, to, ms, children }) {
+    const element = _2(null);
+    d2(() => {
+      const origin = element.current?.offsetParent?.getBoundingClientRect();
+      const frames = [from, to].map((selector) => {
+        const box = document.querySelector(selector)?.getBoundingClientRect();
+        return box && origin ? { translate: `${box.x + box.width / 2 - origin.x}px ${box.y + box.height / 2 - origin.y}px` } : { opacity: 0 };
+      });
+      const flight = element.current?.animate(frames, { duration: 0.85 * ms, easing: "ease-in-out", fill: "forwards" });
+      return () => flight?.cancel();
+    }, [from, to]);
+    return /* @__PURE__ */ a3("div", { ref: element, class: "traveller", "aria-hidden": "true", children });
+  }
+  function Travellers({ stages, step, sent }) {
+    const [senders = [], receivers] = [stages[step - 1], stages[step]];
+    if (!receivers || !allowsMotion() || sent.problem || sent.whole?.state === "failed") return null;
+    const count = Math.min(MAPS_PER_STAGE, Math.max(senders.length, receivers.length));
+    return /* @__PURE__ */ a3($, { children: Array.from({ length: count }, (_3, i3) => {
+      const [sender, receiver] = [senders[i3 % senders.length], receivers[i3 % receivers.length]];
+      const channel = sender && channelsOf(sender, sent)[0];
+      return /* @__PURE__ */ a3(Traveller, { from: selectorOf(sender, sent.whole), to: selectorOf(receiver, sent.whole), ms: stepMsOf(stages), children: step < 2 ? /* @__PURE__ */ a3("img", { src: sent.url, alt: "" }) : channel && /* @__PURE__ */ a3(Plane, { channel }) }, `${sent.job} ${i3}`);
+    }) });
+  }
+
+  // src/network.tsx
+  var columnOf = (stage) => 3 + 2 * stage;
+  var FIRST_LANE = 2;
+  function notesOf(stage, copies) {
+    const [{ name, kind, max_regions = 0 }] = stage;
+    const own = copies.filter(({ partition }) => partition === name);
+    const { replicas = 1, quorum = 1, replica_mode } = own[0] ?? {};
+    return [
+      stage.length > 1 && `in ${plural(stage.length, kind === "tile" ? "tile" : kind === "horizontal" ? "slice" : "part")}`,
+      max_regions > 1 && `up to ${max_regions} tasks per image`,
+      replicas > 1 && replica_mode !== "standby" ? `${quorum} of ${replicas} replicas must agree` : own.length > 1 && `${own.length} copies`
+    ].filter((note) => note !== false);
+  }
+  function StageHead({ stage, layers, notes, sent }) {
+    const own = layersOf(stage);
+    const [first, last] = [own[0], own.slice(1).at(-1)];
+    const map = featureMapOf(stage[0]);
+    const channels = sent ? stage.flatMap((one) => channelsOf(one, sent).slice(0, Math.ceil(MAPS_PER_STAGE / stage.length))).slice(0, MAPS_PER_STAGE) : [];
+    return /* @__PURE__ */ a3("div", { class: "stage-head", children: [
+      /* @__PURE__ */ a3("div", { children: [
+        first && /* @__PURE__ */ a3("h3", { title: first, children: shortName(first, layers) }),
+        last && /* @__PURE__ */ a3("h3", { title: last, children: [
+          /* @__PURE__ */ a3("span", { class: "dim", children: "to" }),
+          " ",
+          shortName(last, layers)
         ] }),
-        /* @__PURE__ */ a3("p", { class: "axis", children: [
-          /* @__PURE__ */ a3("span", { children: "2 min ago" }),
-          /* @__PURE__ */ a3("span", { children: "1 min ago" }),
-          /* @__PURE__ */ a3("span", { children: "now" })
+        notes.map((note) => /* @__PURE__ */ a3("p", { class: "dim", children: note }, note))
+      ] }),
+      map && /* @__PURE__ */ a3("figure", { children: [
+        /* @__PURE__ */ a3("div", { class: "maps", children: channels.map((channel, i3) => /* @__PURE__ */ a3(Plane, { channel }, i3)) }),
+        /* @__PURE__ */ a3("figcaption", { class: "dim", children: [
+          stage.length === 1 && /* @__PURE__ */ a3("span", { children: shapeText(map) }),
+          " ",
+          /* @__PURE__ */ a3("span", { children: [
+            "sends ",
+            bytes(outputBytes(stage))
+          ] })
         ] })
       ] })
     ] });
   }
-  var Votes = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: "votes", children: state2.verdicts.slice(0, 8).map(({ unix_ms, job, partition, agree, differ }) => /* @__PURE__ */ a3("li", { class: differ.length > 0 ? "bad" : "", children: [
-    /* @__PURE__ */ a3("time", { children: moment(unix_ms) }),
-    /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: partition }),
-    ": ",
-    list(agree) || "no worker",
-    " agree",
-    agree.length < 2 && "s",
-    differ.length > 0 && `, ✕ ${list(differ)} ${differ.length === 1 ? "differs" : "differ"}`
-  ] }, `${job}${partition}${unix_ms}`)) });
-
-  // src/state.ts
-  var VIEWS = ["cameras", "visits", "cluster"];
-
-  // src/plan.tsx
-  var bytesOf = (type) => Number(type.match(/\d+/)?.[0] ?? 8) / 8;
-  var sizeOf = ({ type, shape }) => shape.reduce((size, n2) => size * n2, bytesOf(type));
-  function stagesOf(partitions) {
-    const stages = [];
-    const stageOf = /* @__PURE__ */ new Map();
-    for (const partition of partitions) {
-      const stage = 1 + Math.max(-1, ...partition.inputs.map(({ name }) => stageOf.get(name) ?? -1));
-      partition.outputs.forEach(({ name }) => stageOf.set(name, stage));
-      (stages[stage] ??= []).push(partition);
+  function Part({ partition, label, copy, move, isPassed }) {
+    const element = _2(null);
+    d2(() => {
+      const [from, to] = [move?.from, copy.worker].map((id) => document.querySelector(`[data-worker="${CSS.escape(id ?? "")}"]`)?.getBoundingClientRect());
+      if (!move || !from || !to || performance.now() - move.at > 2e3 || !allowsMotion()) return;
+      element.current?.animate({ translate: [`0 ${from.y - to.y}px`, "0 0"] }, { duration: 900, easing: "ease-in-out" });
+    }, []);
+    const { name, layers, weight_bytes } = partition;
+    return /* @__PURE__ */ a3(
+      "li",
+      {
+        ref: element,
+        "data-partition": name,
+        class: `part ${copy.state} ${move ? "moved" : ""} ${isPassed ? "passed" : ""}`,
+        title: [`${name}, ${copy.state}, ${bytes(weight_bytes)} of weights`, ...layers].join("\n"),
+        children: [
+          /* @__PURE__ */ a3("b", { children: label }),
+          " ",
+          /* @__PURE__ */ a3("small", { children: [
+            label !== name && name,
+            /* @__PURE__ */ a3("span", { class: "holder", children: [
+              " on ",
+              copy.worker || "no worker"
+            ] }),
+            move && ` from ${move.from}`
+          ] })
+        ]
+      }
+    );
+  }
+  var Wire = ({ column, from, to, isActive }) => /* @__PURE__ */ a3(
+    "svg",
+    {
+      class: `wire ${from === to ? "level" : ""} ${isActive ? "active" : ""}`,
+      viewBox: "0 0 2 2",
+      preserveAspectRatio: "none",
+      "aria-hidden": "true",
+      style: { gridColumn: column, gridRow: `${Math.min(from, to)} / ${Math.max(from, to)}` },
+      children: /* @__PURE__ */ a3("path", { d: from === to ? "M0 0H2" : from < to ? "M0 0C1.6 0 .4 2 2 2" : "M0 2C1.6 2 .4 0 2 0" })
     }
-    return stages;
-  }
-  function flowText(stages, i3) {
-    const [stage = [], [next] = []] = stages.slice(i3);
-    if (stage[0]?.kind === "region") return "results";
-    if (next?.kind === "region") return i3 > 0 ? "crops" : next.max_regions === 1 ? "image" : "windows";
-    return bytes(stage.flatMap(({ outputs }) => outputs).reduce((sum, value) => sum + sizeOf(value), 0));
-  }
-  function Card2({ partition, copies, state: state2 }) {
-    const { name, kind, layers, weight_bytes, max_regions = 0 } = partition;
-    const old = state2.previous?.copies.find((copy) => copy.plan === copies[0]?.plan && copy.partition === name);
-    const computed = (copies[0]?.runs ?? 0) - (old?.runs ?? copies[0]?.runs ?? 0);
-    const running = copies[0]?.running ?? 0;
-    const isOnline = (id) => !state2.gone.has(id) && state2.cluster?.workers.some((worker) => worker.id === id && worker.online);
-    const isQuarantined = (id) => state2.cluster?.status.workers_quarantined.includes(id);
-    const { replicas = 1, quorum = 1 } = copies[0] ?? {};
-    return /* @__PURE__ */ a3("li", { class: `partition ${running || computed ? "busy" : ""}`, title: layers.join(", "), children: [
-      /* @__PURE__ */ a3("b", { children: name }),
-      " ",
-      /* @__PURE__ */ a3("span", { class: "dim", children: weight_bytes ? bytes(weight_bytes) : kind === name ? "" : kind }),
-      max_regions > 1 && /* @__PURE__ */ a3("span", { class: "regions dim", children: [
-        "up to ",
-        max_regions,
-        " tasks per image"
+  );
+  function Network({ state: state2, actions: actions2, cluster, model }) {
+    const partitions = state2.plans.get(model?.plan ?? "") ?? [];
+    const [stages, layers] = [stagesOf(partitions), layersOf(partitions)];
+    const ofPlan = (rows) => rows.filter(({ plan }) => plan === model?.plan);
+    const [copies, moves] = [ofPlan(cluster.copies), ofPlan(state2.moves)];
+    const sent = state2.sent?.model === model?.name ? state2.sent : void 0;
+    const step = useStep(stages, sent);
+    const showsMaps = model && hasFeatureMaps(model) && state2.picturesAllowed !== false;
+    const { workers, status: { accelerators = [] } } = cluster;
+    const holders = [.../* @__PURE__ */ new Set([...workers.map(({ id }) => id), ...copies.map(({ worker }) => worker)])];
+    const rowOf = (holder) => FIRST_LANE + holders.indexOf(holder);
+    const hubRow = FIRST_LANE + holders.length + accelerators.length;
+    const offline = workers.filter((worker) => conditionOf(worker, state2) === "offline").map(({ id }) => id);
+    const rowsOf3 = (stage = []) => [...new Set(copies.filter((copy) => !offline.includes(copy.worker) && stage.some(({ name }) => name === copy.partition)).map(({ worker }) => rowOf(worker)))];
+    const runsOf = (rows) => rows.reduce((sum, { runs }) => sum + runs, 0);
+    const isFlowing = !state2.isSilent && runsOf(copies) > runsOf(ofPlan(state2.previous?.copies ?? copies));
+    const partsOf = (stage, holder, isReached) => stage.flatMap((partition) => {
+      const { name } = partition;
+      const copy = copies.find((one) => one.partition === name && one.worker === holder);
+      const hasLeft = offline.includes(holder) && moves.some((move) => move.partition === name && move.from === holder);
+      if (!copy) return hasLeft ? /* @__PURE__ */ a3("li", { class: "part left", children: [
+        /* @__PURE__ */ a3("s", { children: labelOf(partition, layers) }),
+        /* @__PURE__ */ a3("span", { class: "holder", children: [
+          " on ",
+          holder
+        ] })
+      ] }, `${name} left`) : [];
+      return /* @__PURE__ */ a3(
+        Part,
+        {
+          partition,
+          label: labelOf(partition, layers),
+          copy,
+          isPassed: isReached && workerOf(partition, sent?.whole) === holder,
+          move: moves.find((move) => move.partition === name && move.to === holder)
+        },
+        name
+      );
+    });
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3("div", { class: "scroller", children: /* @__PURE__ */ a3(
+        "div",
+        {
+          class: `network ${workers.length > 12 || copies.length > 60 ? "many" : ""} ${showsMaps ? "" : "no-maps"}`,
+          style: { "--stages": stages.map(([first]) => `var(--wire) ${hasLayers(first) ? "var(--stage)" : "auto"}`).join(" ") || "1fr" },
+          children: [
+            model && /* @__PURE__ */ a3(Photo, { model: model.name, sent, hasArrived: step >= stages.length, actions: actions2 }),
+            /* @__PURE__ */ a3("ol", { class: "stages", children: stages.map((stage, i3) => /* @__PURE__ */ a3("li", { class: "stage", style: { "--column": columnOf(i3) }, children: [
+              /* @__PURE__ */ a3(StageHead, { stage, layers, notes: notesOf(stage, copies), sent: i3 < step ? sent : void 0 }),
+              holders.map((holder) => {
+                const parts = partsOf(stage, holder, i3 < step);
+                return parts.length > 0 && /* @__PURE__ */ a3("ul", { class: "parts", "data-holder": holder, style: { "--row": rowOf(holder) }, children: parts }, holder);
+              }),
+              rowsOf3(stages[i3 - 1]).flatMap((from) => rowsOf3(stage).map((to) => /* @__PURE__ */ a3(Wire, { column: columnOf(i3) - 1, from, to, isActive: isFlowing }, `${from} ${to}`)))
+            ] }, stage[0].name)) }),
+            /* @__PURE__ */ a3("ul", { class: "lanes", children: [
+              workers.map((worker) => /* @__PURE__ */ a3(WorkerLane, { row: rowOf(worker.id), worker, model: model?.name, cluster, state: state2, actions: actions2 }, worker.id)),
+              holders.slice(workers.length).map((holder) => /* @__PURE__ */ a3(Lane, { row: rowOf(holder), name: holder || "No worker", condition: "waiting" }, holder)),
+              accelerators.map((one, i3) => /* @__PURE__ */ a3(AcceleratorLane, { row: FIRST_LANE + holders.length + i3, accelerator: one, isSilent: state2.isSilent }, one.name)),
+              /* @__PURE__ */ a3(HubLane, { row: hubRow, model, cluster, state: state2 })
+            ] }),
+            model && !state2.isSilent && /* @__PURE__ */ a3("p", { class: "route dim", style: { gridRow: hubRow }, children: [
+              "The hub takes images from ",
+              /* @__PURE__ */ a3("code", { children: [
+                "hyps/",
+                model.name,
+                "/input"
+              ] }),
+              ", relays the feature maps",
+              model.durability !== "none" && " and stores them as checkpoints",
+              ", and publishes results on ",
+              /* @__PURE__ */ a3("code", { children: [
+                "hyps/",
+                model.name,
+                "/output"
+              ] }),
+              "."
+            ] }),
+            sent && /* @__PURE__ */ a3(Travellers, { stages, step, sent })
+          ]
+        }
+      ) }),
+      model?.problem && !state2.isSilent && /* @__PURE__ */ a3("p", { class: "hint warning", children: [
+        model.name,
+        ": ",
+        /* @__PURE__ */ a3(WithCode, { text: model.problem })
       ] }),
-      copies.length > 1 && /* @__PURE__ */ a3("span", { class: "regions dim", children: replicas > 1 ? `${quorum} of ${replicas} replicas must agree` : `${copies.length} copies` }),
-      copies.map(({ worker, state: loading }) => /* @__PURE__ */ a3("span", { class: `chip ${!worker || isOnline(worker) && !isQuarantined(worker) ? loading : "gone"}`, children: [
-        worker || "no worker",
-        !worker ? "" : !isOnline(worker) ? " is offline" : isQuarantined(worker) ? " is quarantined" : loading === "assigned" ? " is loading" : ""
-      ] }, worker)),
-      running > 0 && /* @__PURE__ */ a3("span", { class: "at-work", children: plural(running, kind === "region" ? "task" : "job") })
+      model && (state2.picturesAllowed === false ? /* @__PURE__ */ a3(PicturesOff, {}) : sent?.mapsProblem && /* @__PURE__ */ a3("p", { class: "hint warning", children: sent.mapsProblem })),
+      sent && partitions.filter(hasLayers).length === 1 && /* @__PURE__ */ a3("p", { class: "hint dim", children: "This model is not split, so its feature maps stay inside one worker." })
     ] });
   }
-  function Plan({ state: state2, model }) {
-    const known = state2.cluster?.models.find(({ name }) => name === model);
-    const partitions = state2.plans.get(known?.plan ?? "");
-    if (!known || !partitions) return /* @__PURE__ */ a3("p", { class: "dim", children: known?.problem || "This model has no plan yet." });
-    const copies = state2.cluster?.copies.filter(({ plan }) => plan === known.plan) ?? [];
-    const seconds = state2.previous ? (state2.at - state2.previous.at) / 1e3 : 1;
-    const stages = stagesOf(partitions);
-    return /* @__PURE__ */ a3("ol", { class: "plan", children: stages.map((stage, i3) => {
-      const runs = copies.find(({ partition }) => partition === stage[0]?.name)?.runs ?? 0;
-      const old = state2.previous?.copies.find(({ plan, partition }) => plan === known.plan && partition === stage[0]?.name);
-      const rate = (runs - (old?.runs ?? runs)) / seconds;
-      return /* @__PURE__ */ a3("li", { class: "stage", children: [
-        /* @__PURE__ */ a3("ul", { class: stage.length > 8 ? "many" : "", children: stage.map((partition) => /* @__PURE__ */ a3(
-          Card2,
-          {
-            partition,
-            state: state2,
-            copies: copies.filter((copy) => copy.partition === partition.name)
-          },
-          partition.name
-        )) }),
-        i3 < stages.length - 1 && /* @__PURE__ */ a3(
-          "span",
-          {
-            class: `flow ${rate > 0 ? "moving" : ""}`,
-            title: rate > 0 ? `${rate.toFixed(1)} per second` : "idle",
-            children: flowText(stages, i3)
-          }
-        )
-      ] }, stage[0]?.name);
-    }) });
-  }
+
+  // src/state.ts
+  var VIEWS = ["cluster", "cameras", "visits"];
 
   // src/timeline.tsx
   function rowsOf2(spans) {
     const rows = /* @__PURE__ */ new Map();
-    for (const [i3, span] of spans.entries()) {
-      const stem = span.partition.match(/^(.*)\[\d+\]$/)?.[1];
-      const key = stem && !span.failure ? `${stem} ${span.worker} ${span.text}` : i3;
-      const row = rows.get(key);
-      if (row) row.name = `${stem} ×${row.spans.push(span)}`;
-      else rows.set(key, { ...span, name: span.partition, spans: [span] });
+    const storedFor = ({ partition, outcome: outcome2 }) => outcome2 === "agreed" || outcome2 === "unused" ? spans.findLast((other) => other.partition === partition && other.outcome === "stored") : void 0;
+    for (const span of spans) {
+      const main = storedFor(span) ?? span;
+      const stem = main.partition.match(/^(.*)\[\d+\]$/)?.[1];
+      const key = stem && !main.failure ? `${stem} ${main.worker} ${main.text}` : spans.indexOf(main);
+      const row = rows.get(key) ?? { ...main, name: main.partition, spans: [], agreed: [] };
+      rows.set(key, row);
+      row.spans.push(span);
+      if (span !== main && span.outcome === "agreed" && !row.agreed.includes(span.worker)) row.agreed.push(span.worker);
+      const tasks = new Set(row.spans.map(({ partition }) => partition)).size;
+      if (tasks > 1) row.name = `${stem} ×${tasks}`;
     }
     return [...rows.values()];
   }
@@ -1757,7 +2045,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const percent = (ms) => `${100 * ms / end}%`;
     const resumptions = job.timeline.filter(({ event }) => event === "resumed" || event === "recovered");
     return /* @__PURE__ */ a3("div", { class: "timeline", children: [
-      job.story && /* @__PURE__ */ a3("p", { class: "advice story", children: job.story }),
+      job.story && /* @__PURE__ */ a3("p", { class: "advice story", children: withoutFingerprint(job.story) }),
       /* @__PURE__ */ a3("ol", { children: rowsOf2(job.spans ?? []).map((row, i3) => /* @__PURE__ */ a3("li", { class: `${row.outcome} ${row.failure ? "failure" : row.saved ? "saved" : row.again ? "again" : ""}`, children: [
         /* @__PURE__ */ a3("span", { children: [
           row.name,
@@ -1768,13 +2056,14 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
           ] })
         ] }),
         /* @__PURE__ */ a3("span", { class: "track", children: [
-          row.spans.map(({ partition, from_ms, to_ms }, n2) => /* @__PURE__ */ a3("span", { title: `${partition}: ${duration(to_ms - from_ms)}`, style: { left: percent(from_ms), width: `max(3px, ${percent(to_ms - from_ms)})` } }, n2)),
+          row.spans.map(({ partition, worker, outcome: outcome2, from_ms, to_ms }, n2) => /* @__PURE__ */ a3("span", { class: outcome2, title: `${partition}: ${worker}, ${duration(to_ms - from_ms)}`, style: { left: percent(from_ms), width: `max(3px, ${percent(to_ms - from_ms)})` } }, n2)),
           resumptions.map(({ n: n2, ms }) => /* @__PURE__ */ a3("i", { style: { left: percent(ms) } }, n2))
         ] }),
         /* @__PURE__ */ a3("span", { class: "fate", children: [
           markOf(row),
           " ",
-          row.text
+          row.text,
+          row.agreed.length > 0 && `; ${list(row.agreed)} agreed`
         ] })
       ] }, i3)) }),
       /* @__PURE__ */ a3("p", { class: "axis", children: [
@@ -1796,18 +2085,10 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       ] })
     ] });
   }
-  function Plane({ channel: { index, width, height, pixels } }) {
-    const canvas = _2(null);
-    d2(() => {
-      const rgba = [...atob(pixels)].flatMap((byte) => [...Array(3).fill(byte.charCodeAt(0)), 255]);
-      canvas.current?.getContext("2d")?.putImageData(new ImageData(new Uint8ClampedArray(rgba), width, height), 0, 0);
-    }, [pixels]);
-    return /* @__PURE__ */ a3("canvas", { ref: canvas, width, height, role: "img", "aria-label": `Channel ${index}`, title: `Channel ${index}` });
-  }
-  function CheckpointRow({ job, checkpoint }) {
+  function CheckpointRow({ job, checkpoint, actions: actions2 }) {
     const { partition, worker, tensor, shape, digest, agree, differ, kept } = checkpoint;
     const [drawn, setDrawn] = s2([]);
-    const draw = () => perform("channels", { name: `${job}/${tensor}` }).then((reply) => setDrawn(JSON.parse(reply).channels), setDrawn);
+    const draw = () => actions2.fetchChannels(job, tensor).then(setDrawn, setDrawn);
     const votes = `${list(agree)} agreed${differ.length > 0 ? `, ${list(differ)} differed` : ""}`;
     return /* @__PURE__ */ a3("li", { title: tensor, children: [
       /* @__PURE__ */ a3("b", { children: partition }),
@@ -1818,205 +2099,12 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       drawn instanceof Error ? /* @__PURE__ */ a3("p", { class: "warning", children: sentence(drawn.message) }) : /* @__PURE__ */ a3("p", { class: "planes", children: drawn.map((one) => /* @__PURE__ */ a3(Plane, { channel: one }, one.index)) })
     ] });
   }
-  var JobView = ({ followed: { job, problem, whole, checkpoints = [] } }) => /* @__PURE__ */ a3("div", { class: "job", children: [
+  var JobView = ({ followed: { job, problem, whole, checkpoints = [] }, actions: actions2 }) => /* @__PURE__ */ a3("div", { class: "job", children: [
     /* @__PURE__ */ a3("div", { role: "status", children: whole && !problem ? /* @__PURE__ */ a3(Outcome, { job: whole }) : /* @__PURE__ */ a3("p", { class: problem ? "bad" : "answer", children: problem ?? "waiting" }) }),
     whole && /* @__PURE__ */ a3(Timeline, { job: whole }),
     checkpoints.length > 0 && /* @__PURE__ */ a3("h3", { class: "hint", children: "Checkpoints" }),
-    /* @__PURE__ */ a3("ul", { class: "checkpoints", children: checkpoints.map((one) => /* @__PURE__ */ a3(CheckpointRow, { job, checkpoint: one }, job + one.tensor)) })
+    /* @__PURE__ */ a3("ul", { class: "checkpoints", children: checkpoints.map((one) => /* @__PURE__ */ a3(CheckpointRow, { job, checkpoint: one, actions: actions2 }, job + one.tensor)) })
   ] });
-
-  // src/workers.tsx
-  function loadOf(worker, state2) {
-    const old = state2.previous?.workers.find(({ id }) => id === worker.id);
-    if (!old || !state2.previous) return 0;
-    return Math.min(1, Math.max(0, worker.compute_ms - old.compute_ms) / Math.max(1, state2.at - state2.previous.at));
-  }
-  var neededBy = ({ id }, { cluster }) => cluster?.copies.reduce((sum, copy) => sum + (copy.worker === id ? copy.memory_bytes : 0), 0) ?? 0;
-  var Bar = ({ part, name, text }) => /* @__PURE__ */ a3("div", { class: "bar", children: [
-    /* @__PURE__ */ a3("span", { children: name }),
-    /* @__PURE__ */ a3("span", { class: "number", children: text }),
-    /* @__PURE__ */ a3("meter", { value: Math.min(1, part), "aria-hidden": "true" })
-  ] });
-  var MARKS = { offline: "✕ ", quarantined: "⚠ ", slow: "▼ " };
-  function WorkerCard({ worker, state: state2, actions: actions2, children }) {
-    const { id, online, draining, zone, problem, reputation } = worker;
-    const isOnline = online && !state2.gone.has(id);
-    const load = loadOf(worker, state2);
-    const what = !isOnline ? "offline" : reputation.quarantined ? "quarantined" : draining ? "draining" : worker.slow ? "slow" : worker.tasks ? "busy" : "ready";
-    const verb = draining ? "Resume" : "Drain";
-    return /* @__PURE__ */ a3("div", { class: `worker ${what}`, "data-worker": id, children: [
-      /* @__PURE__ */ a3("h3", { children: [
-        id,
-        " ",
-        /* @__PURE__ */ a3("span", { class: "what", children: [
-          MARKS[what],
-          what
-        ] })
-      ] }),
-      children,
-      what === "quarantined" && /* @__PURE__ */ a3("p", { class: "dim", children: "It still computes, but its votes do not count." }),
-      /* @__PURE__ */ a3(
-        Bar,
-        {
-          name: "weights",
-          part: worker.resident_bytes / Math.max(1, worker.memory_bytes),
-          text: `${bytes(worker.resident_bytes)} of ${bytes(worker.memory_bytes)}`
-        }
-      ),
-      isOnline && neededBy(worker, state2) > worker.memory_bytes * 0.75 && /* @__PURE__ */ a3("p", { class: "dim", children: "It unloads weights between tasks to make room." }),
-      /* @__PURE__ */ a3(Bar, { name: "load", part: isOnline ? load : 0, text: `${Math.round(isOnline ? load * 100 : 0)} %` }),
-      /* @__PURE__ */ a3("p", { class: "dim", children: [
-        zone === "safe" ? "safe zone" : "open zone",
-        worker.arriving_bytes_per_s > 0 && `, link ${bytes(worker.arriving_bytes_per_s)}/s`,
-        reputation.lies > 0 && `, wrong outputs caught: ${reputation.lies}`
-      ] }),
-      problem && /* @__PURE__ */ a3("p", { class: "bad", children: problem }),
-      /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${verb} ${id}`, onClick: () => actions2.showForm({ kind: draining ? "undrain" : "drain", worker: id }), children: verb })
-    ] });
-  }
-  var STATES = { starting: "starting", unreachable: "unreachable", trial: "on trial", serving: "serving", set_aside: "set aside" };
-  function AcceleratorCard({ accelerator: { name, address, model, state: state2, problem, host, compute_ms, load } }) {
-    const look = state2 === "serving" ? "ready" : state2 === "unreachable" ? "offline" : state2 === "set_aside" ? "quarantined" : "draining";
-    return /* @__PURE__ */ a3("div", { class: `worker ${look}`, "data-accelerator": name, children: [
-      /* @__PURE__ */ a3("h3", { children: [
-        name,
-        " ",
-        /* @__PURE__ */ a3("span", { class: "what", children: STATES[state2] })
-      ] }),
-      /* @__PURE__ */ a3(Bar, { name: "load", part: load, text: `${Math.round(load * 100)} %` }),
-      /* @__PURE__ */ a3("p", { class: "dim", children: [
-        "accelerator for ",
-        model,
-        " at ",
-        address,
-        host && `, through ${host}`,
-        state2 === "serving" && `, ${Math.round(compute_ms)} ms per image`
-      ] }),
-      problem && state2 !== "starting" && /* @__PURE__ */ a3("p", { class: "bad", children: problem })
-    ] });
-  }
-
-  // src/topology.tsx
-  var KINDS = { whole: "a partition: consecutive layers", slice: "a slice of a layer", copy: "a copy, which shares the images", replica: "a replica, which votes" };
-  var isSlice = ({ kind }) => kind === "horizontal" || kind === "tile";
-  function kindsOf(copy, all) {
-    const hasCopies = all.some((other) => other !== copy && other.partition === copy.partition);
-    return [isSlice(copy) ? "slice" : "whole", ...copy.replicas > 1 ? ["replica"] : hasCopies ? ["copy"] : []];
-  }
-  function Part({ copy, all, move }) {
-    const element = _2(null);
-    d2(() => {
-      const from = move && document.querySelector(`[data-worker="${CSS.escape(move.from)}"] .parts`)?.getBoundingClientRect();
-      const to = element.current?.getBoundingClientRect();
-      if (!from || !to || performance.now() - move.at > 2e3 || matchMedia("(prefers-reduced-motion: reduce)").matches) return;
-      element.current?.animate({ translate: [`${from.x - to.x}px ${from.y - to.y}px`, "0 0"] }, { duration: 900, easing: "ease-in-out" });
-    }, []);
-    return /* @__PURE__ */ a3("li", { ref: element, class: `part ${kindsOf(copy, all).join(" ")} ${copy.state} ${move ? "moved" : ""}`, title: `${copy.state}, ${plural(copy.own_runs ?? copy.runs, "run")}`, children: [
-      copy.partition,
-      move && /* @__PURE__ */ a3("small", { children: [
-        " from ",
-        move.from
-      ] })
-    ] });
-  }
-  var Wire = ({ isActive, text }) => /* @__PURE__ */ a3("span", { class: `wire ${isActive ? "active" : ""}`, children: text && /* @__PURE__ */ a3("small", { children: text }) });
-  var lastMachines = /* @__PURE__ */ new Map();
-  function machinesOf(workers) {
-    const machines = /* @__PURE__ */ new Map();
-    for (const worker of workers) {
-      if (worker.machine) lastMachines.set(worker.id, worker.machine);
-      const machine = lastMachines.get(worker.id) ?? worker.id;
-      machines.set(machine, [...machines.get(machine) ?? [], worker]);
-    }
-    return [...machines.values()];
-  }
-  function Topology({ state: state2, actions: actions2, cluster: { workers, models, status, copies: everyCopy }, model }) {
-    const known = models.find(({ name }) => name === model);
-    const copies = everyCopy.filter(({ plan }) => plan === known?.plan);
-    const moves2 = state2.moves.filter(({ plan }) => plan === known?.plan);
-    const isUp = !state2.isHubDown && state2.connection === "connected";
-    const runsOn = (id, rows) => rows.reduce((sum, copy) => sum + (copy.worker === id ? copy.own_runs ?? copy.runs : 0), 0);
-    const works = ({ id, online, tasks }) => isUp && online && !state2.gone.has(id) && (tasks > 0 || runsOn(id, everyCopy) > runsOn(id, state2.previous?.copies ?? everyCopy));
-    const isFlowing = workers.some(works);
-    const rate = state2.resultsPerSecond.slice(-3).reduce((sum, count) => sum + count, 0) / 3;
-    const votes = copies.some(({ replicas }) => replicas > 1);
-    const kinds = new Set(copies.flatMap((copy) => kindsOf(copy, copies)));
-    return /* @__PURE__ */ a3("div", { class: `topology ${workers.length > 12 || copies.length > 60 ? "many" : ""}`, children: [
-      /* @__PURE__ */ a3("div", { class: "way", children: [
-        /* @__PURE__ */ a3("p", { class: "node", children: [
-          /* @__PURE__ */ a3("b", { children: "Images" }),
-          /* @__PURE__ */ a3("code", { children: [
-            "hyps/",
-            model,
-            "/input"
-          ] })
-        ] }),
-        /* @__PURE__ */ a3(Wire, { isActive: isFlowing }),
-        /* @__PURE__ */ a3("div", { class: `node hub ${isUp ? "" : "down"}`, children: [
-          /* @__PURE__ */ a3("b", { children: isUp ? `Hub${status.control ? ` on ${status.control.leader}` : ""}` : "✕ The hub is down" }),
-          /* @__PURE__ */ a3("span", { children: isUp ? `${plural(status.jobs_running, "job")} running, ${status.jobs_waiting} waiting` : "Jobs wait for it" }),
-          /* @__PURE__ */ a3("span", { class: "store", children: known?.durability === "none" ? "RocksDB: no checkpoints for this model" : "◆ RocksDB holds the checkpoints" })
-        ] }),
-        /* @__PURE__ */ a3(Wire, { isActive: isFlowing }),
-        /* @__PURE__ */ a3("p", { class: "node", children: [
-          /* @__PURE__ */ a3("b", { children: [
-            "Results",
-            isUp && rate > 0 && `, ${Number(rate.toPrecision(2))} per second${models.length > 1 ? " in all" : ""}`
-          ] }),
-          /* @__PURE__ */ a3("code", { children: [
-            "hyps/",
-            model,
-            "/output"
-          ] })
-        ] })
-      ] }),
-      /* @__PURE__ */ a3(Wire, { isActive: isFlowing, text: "feature maps, through the broker" }),
-      /* @__PURE__ */ a3("ul", { class: "machines", children: [
-        machinesOf(workers).map((own) => /* @__PURE__ */ a3("li", { class: "machine", style: { "--workers": own.length }, children: [
-          /* @__PURE__ */ a3("ul", { class: "workers", children: own.map((worker) => {
-            const others = everyCopy.filter((copy) => copy.worker === worker.id && copy.model !== model).length;
-            return /* @__PURE__ */ a3("li", { children: [
-              /* @__PURE__ */ a3(Wire, { isActive: works(worker) }),
-              /* @__PURE__ */ a3(WorkerCard, { worker, state: state2, actions: actions2, children: /* @__PURE__ */ a3("ul", { class: "parts", children: [
-                copies.filter((copy) => copy.worker === worker.id).map((copy) => /* @__PURE__ */ a3(Part, { copy, all: copies, move: moves2.find(({ partition, to }) => partition === copy.partition && to === worker.id) }, copy.partition)),
-                !worker.online && moves2.filter(({ from }) => from === worker.id).map(({ partition, to }) => /* @__PURE__ */ a3("li", { class: "part left", children: [
-                  /* @__PURE__ */ a3("s", { children: partition }),
-                  to && ` → ${to}`
-                ] })),
-                others > 0 && /* @__PURE__ */ a3("li", { class: "dim", children: [
-                  "+",
-                  others,
-                  " of other models"
-                ] })
-              ] }) })
-            ] }, worker.id);
-          }) }),
-          own.length > 1 && /* @__PURE__ */ a3("p", { class: "shared", children: "One machine" })
-        ] }, own[0]?.id)),
-        status.accelerators?.map((one) => /* @__PURE__ */ a3("li", { class: "machine", children: [
-          /* @__PURE__ */ a3(Wire, { isActive: isUp && one.load > 0 }),
-          /* @__PURE__ */ a3(AcceleratorCard, { accelerator: one })
-        ] }, one.name)),
-        /* @__PURE__ */ a3("li", { class: "voter", children: [
-          /* @__PURE__ */ a3(Wire, { isActive: isFlowing && votes && status.voters > 0 }),
-          /* @__PURE__ */ a3("p", { class: `node ${votes && status.voters === 0 ? "down" : ""}`, children: [
-            /* @__PURE__ */ a3("b", { children: status.voters > 0 ? "Voter" : "No voter" }),
-            votes ? "compares replicas" : "not needed"
-          ] })
-        ] })
-      ] }),
-      known?.problem && /* @__PURE__ */ a3("p", { class: "warning", children: [
-        model,
-        ": ",
-        known.problem
-      ] }),
-      /* @__PURE__ */ a3("p", { class: "legend", children: Object.entries(KINDS).map(([kind, text]) => kinds.has(kind) && /* @__PURE__ */ a3("span", { children: [
-        /* @__PURE__ */ a3("span", { class: `part ${kind}`, children: " " }),
-        " ",
-        text
-      ] }, kind)) })
-    ] });
-  }
 
   // src/visits.tsx
   var cameraName = (state2, name) => state2.reports.get(name)?.camera.display_name || name;
@@ -2161,7 +2249,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
 
   // src/page.tsx
   function Section({ title, wide, extra, button, children }) {
-    const id = title === "Cluster" ? "topology" : title.toLowerCase().replace(/ /g, "-");
+    const id = title.toLowerCase();
     return /* @__PURE__ */ a3("section", { "aria-labelledby": id, class: wide ? "wide" : "", children: [
       /* @__PURE__ */ a3("header", { children: [
         /* @__PURE__ */ a3("h2", { id, children: title }),
@@ -2202,12 +2290,19 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       if (isDismissed) return null;
     }
     return /* @__PURE__ */ a3("p", { class: "advice", children: [
-      text.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part),
+      /* @__PURE__ */ a3(WithCode, { text }),
       " ",
       /* @__PURE__ */ a3("button", { class: "link", onClick: () => setDismissed(true), children: "Dismiss" })
     ] });
   }
   var OPEN = "This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it, run `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with the package.";
+  function Tabs({ state: state2, actions: actions2 }) {
+    const hasCameraTabs = state2.showsCameraTabs || state2.cluster?.status.cameras || state2.reports.size > 0 || state2.latest.length > 0;
+    return /* @__PURE__ */ a3("nav", { children: [
+      VIEWS.slice(0, hasCameraTabs ? void 0 : 1).map((view) => /* @__PURE__ */ a3("a", { href: `#${view}`, "aria-current": view === state2.view ? "page" : void 0, children: view }, view)),
+      !hasCameraTabs && /* @__PURE__ */ a3("button", { class: "link", onClick: actions2.showCameraTabs, children: "Show camera tabs" })
+    ] });
+  }
   function Head({ state: state2, actions: actions2 }) {
     const { connection, cluster, problem } = state2;
     const status = cluster?.status;
@@ -2216,9 +2311,9 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const offlineGateways = status?.gateways?.filter(({ online }) => !online).length ?? 0;
     return /* @__PURE__ */ a3("header", { class: "head", children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
-      status && /* @__PURE__ */ a3("nav", { children: VIEWS.map((view) => /* @__PURE__ */ a3("a", { href: `#${view}`, "aria-current": view === state2.view ? "page" : void 0, children: view }, view)) }),
+      status && /* @__PURE__ */ a3(Tabs, { state: state2, actions: actions2 }),
       state2.isHubDown && /* @__PURE__ */ a3("p", { class: "badge bad", children: "hub offline" }),
-      status && !state2.isHubDown && /* @__PURE__ */ a3("ul", { class: "summary", children: [
+      status && !state2.isSilent && /* @__PURE__ */ a3("ul", { class: "summary", children: [
         /* @__PURE__ */ a3("li", { class: "badge", children: [
           plural(status.workers_online, "worker"),
           " online"
@@ -2258,62 +2353,21 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         ] })
       ] }),
       savedUser() && /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.logOut, children: "Log out" }),
-      trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: trouble }),
+      trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: /* @__PURE__ */ a3(WithCode, { text: trouble }) }),
       status?.control?.problem && /* @__PURE__ */ a3("p", { class: "advice", children: status.control.problem }),
       status?.access === "open" && !status.loopback_only && /* @__PURE__ */ a3(Advice, { text: OPEN }),
       status?.advice?.map((line) => /* @__PURE__ */ a3(Advice, { text: line }, line))
     ] });
   }
-  function Drop({ state: state2, actions: actions2, model }) {
-    const [isOver2, setOver] = s2(false);
-    const { sent } = state2;
-    const take = (files) => files?.[0] && actions2.send(model, files[0]);
-    const element = _2(null);
-    y2(() => {
-      const onDrag = (event) => {
-        if (document.querySelector("dialog")) return;
-        event.preventDefault();
-        setOver(event.type === "dragover");
-        if (event.type === "drop") take(event.dataTransfer?.files);
-      };
-      const listening = new AbortController();
-      for (const type of ["dragover", "dragleave", "drop"]) addEventListener(type, onDrag, { signal: listening.signal });
-      return () => listening.abort();
-    }, [model]);
-    y2(() => void (sent && element.current?.scrollIntoView()), [sent?.job]);
-    return /* @__PURE__ */ a3("div", { ref: element, class: `drop ${isOver2 ? "over" : ""}`, children: [
-      /* @__PURE__ */ a3("label", { class: "button", children: [
-        "Choose an image for ",
-        model,
-        ", or drop it on this page",
-        /* @__PURE__ */ a3("input", { type: "file", accept: "image/*", onChange: (event) => {
-          take(event.currentTarget.files);
-          event.currentTarget.value = "";
-        } })
-      ] }),
-      sent?.url && /* @__PURE__ */ a3("div", { class: "sent", children: [
-        /* @__PURE__ */ a3(Framed, { src: sent.url, answer: sent.whole?.answer, alt: "the uploaded image" }),
-        /* @__PURE__ */ a3(JobView, { followed: sent })
-      ] })
-    ] });
-  }
-  var Feed = ({ state: state2 }) => /* @__PURE__ */ a3("div", { class: "feed", role: "log", tabIndex: 0, "aria-labelledby": "cluster-events", children: [
-    state2.feed.length === 0 && /* @__PURE__ */ a3("p", { class: "dim", children: "No recent events." }),
-    state2.feed.map(({ at, text, bad, undated, job }, i3) => /* @__PURE__ */ a3("p", { class: bad ? "bad" : "", children: [
-      /* @__PURE__ */ a3("time", { children: undated ? "Earlier" : moment(at.getTime()) }),
-      " ",
-      job ? /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: text }) : text
-    ] }, state2.feed.length - i3))
-  ] });
   function CamerasView({ state: state2, actions: actions2, cluster }) {
     const now = performance.now();
-    const plain = state2.latest.filter((latest) => cluster.models.some(({ name }) => name === latest.model) && !state2.removed.has(latest.source ?? "")).map((latest) => plainSource(latest, state2.recent, cluster.status.unix_ms + now - state2.at));
+    const plain = state2.latest.filter((latest) => cluster.models.some(({ name }) => name === latest.model) && !state2.removed.has(latest.source ?? "")).map((latest) => plainSource(latest, state2.isSilent ? [] : state2.recent, cluster.status.unix_ms + now - state2.at));
     return /* @__PURE__ */ a3(
       Section,
       {
         title: "Cameras",
         wide: true,
-        extra: /* @__PURE__ */ a3("span", { class: "dim", children: ratesOf(cluster.status.frames ?? {}) }),
+        extra: !state2.isSilent && /* @__PURE__ */ a3("span", { class: "dim", children: ratesOf(cluster.status.frames ?? {}) }),
         button: { text: "Add camera", onClick: () => actions2.showForm({ kind: "add-camera" }) },
         children: /* @__PURE__ */ a3(Cameras, { sources: sourcesOf(plain, [...state2.reports.values()], now), state: state2, actions: actions2 })
       }
@@ -2344,39 +2398,33 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
   function ClusterView({ state: state2, actions: actions2, cluster }) {
     const { opened } = state2;
-    const models = cluster.models.map(({ name }) => name);
-    const model = models.find((name) => name === state2.shown) ?? models[0];
-    const written = cluster.status.disk_written_bytes_per_day;
-    const disk = written !== void 0 && /* @__PURE__ */ a3("span", { class: "dim", children: [
-      (written / 1e9).toFixed(1),
-      " GB written per day at this rate"
-    ] });
-    const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model, onChange: (event) => actions2.show(event.currentTarget.value), children: models.map((name) => /* @__PURE__ */ a3("option", { children: name }, name)) });
+    const { models } = cluster;
+    const model = models.find(({ name }) => name === state2.shown) ?? models[0];
+    const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model?.name, onChange: (event) => actions2.show(event.currentTarget.value), children: models.map(({ name }) => /* @__PURE__ */ a3("option", { children: name }, name)) });
+    const unknown = state2.isSilent && /* @__PURE__ */ a3("p", { class: "dim", children: "There are no figures while the hub is silent." });
+    const hasVotes = state2.verdicts.length > 0;
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3(
         Section,
         {
-          title: "Cluster",
+          title: "Network",
           wide: true,
-          extra: choice || /* @__PURE__ */ a3("span", { class: "dim", children: model }),
+          extra: choice || /* @__PURE__ */ a3("span", { children: model?.name }),
           button: { text: "Deploy model", onClick: () => actions2.showForm({ kind: "deploy" }) },
           children: [
             !model && /* @__PURE__ */ a3("p", { children: [
               "No model is deployed: ",
               /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" })
             ] }),
-            /* @__PURE__ */ a3(Topology, { state: state2, actions: actions2, cluster, model: model ?? "MODEL" })
+            /* @__PURE__ */ a3(Network, { state: state2, actions: actions2, cluster, model })
           ]
         }
       ),
-      /* @__PURE__ */ a3(Section, { title: "Incidents", wide: true, children: /* @__PURE__ */ a3(Incidents, { state: state2 }) }),
-      state2.verdicts.length > 0 && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) }),
-      /* @__PURE__ */ a3(Section, { title: "Jobs", wide: state2.verdicts.length === 0, children: /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2 }) }),
-      model && /* @__PURE__ */ a3(Section, { title: "Try an image", wide: true, children: /* @__PURE__ */ a3(Drop, { state: state2, actions: actions2, model }) }),
-      model && /* @__PURE__ */ a3(Section, { title: "Plan", wide: true, children: /* @__PURE__ */ a3(Plan, { state: state2, model }) }),
-      /* @__PURE__ */ a3(Section, { title: "Cluster events", children: /* @__PURE__ */ a3(Feed, { state: state2 }) }),
-      /* @__PURE__ */ a3(Section, { title: "Last hour", extra: disk, children: /* @__PURE__ */ a3(Hour, { minutes: state2.minutes }) }),
-      opened && /* @__PURE__ */ a3(Panel, { title: opened.whole?.name || `Job ${opened.job}`, onClose: () => actions2.open(), children: /* @__PURE__ */ a3(JobView, { followed: opened }) })
+      /* @__PURE__ */ a3(Section, { title: "Incidents", children: /* @__PURE__ */ a3(Incidents, { state: state2, cluster }) }),
+      /* @__PURE__ */ a3(Section, { title: "Throughput", children: unknown || /* @__PURE__ */ a3(Throughput, { state: state2, cluster }) }),
+      /* @__PURE__ */ a3(Section, { title: "Jobs", wide: !hasVotes, children: unknown || /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2 }) }),
+      hasVotes && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) }),
+      opened && /* @__PURE__ */ a3(Panel, { title: opened.whole?.name || `Job ${opened.job}`, onClose: () => actions2.open(), children: /* @__PURE__ */ a3(JobView, { followed: opened, actions: actions2 }) })
     ] });
   }
   function Page({ state: state2, actions: actions2 }) {
@@ -2427,6 +2475,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   var EVENTS_MS = 2e3;
   var VISITS_PER_PAGE = 24;
   var COUNTS_MS = 15e3;
+  var MAX_INCIDENTS = 100;
   var RECENT_JOBS = 100;
   var THUMBNAILS_PER_POLL = 2;
   var THUMBNAIL_PIXELS = 640;
@@ -2435,7 +2484,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     problem: "",
     at: 0,
     gone: /* @__PURE__ */ new Set(),
-    feed: [],
+    isSilent: false,
     incidents: [],
     resultsPerSecond: [],
     moves: [],
@@ -2453,7 +2502,6 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     counts: [],
     eventPictures: /* @__PURE__ */ new Map()
   };
-  var services = /* @__PURE__ */ new Map();
   var hub;
   var drawing = false;
   var changedAt = 0;
@@ -2466,7 +2514,6 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       J(/* @__PURE__ */ a3(Page, { state, actions }), document.body);
     });
   }
-  var announce = (entry) => change({ feed: [{ ...entry, at: /* @__PURE__ */ new Date() }, ...state.feed].slice(0, MOST_ENTRIES) });
   var noteSources = (jobs) => change({ latest: latestPerSource([...state.latest, ...jobs.filter((job) => !job.from_gateway)]) });
   async function lookAtRecentJobs() {
     const { jobs } = await hub.ask("jobs", { state: "done", most: RECENT_JOBS });
@@ -2486,10 +2533,13 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   async function withOlder(latest) {
     const oldest = latest.at(-1);
     const index = state.incidents.findIndex(({ unix_ms, text }) => unix_ms === oldest?.unix_ms && text === oldest.text);
-    return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MOST_ENTRIES);
+    return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MAX_INCIDENTS);
   }
   async function lookAtCluster() {
-    const overview = await askForOverview();
+    const overview = await askForOverview().catch((error) => {
+      change({ isSilent: true });
+      throw error;
+    });
     const { workers, models, partitions, status } = overview;
     const jobs = overview.jobs.sort((a4, b) => (b.finished_unix_ms ?? Infinity) - (a4.finished_unix_ms ?? Infinity) || 0);
     workers.sort((a4, b) => a4.id.localeCompare(b.id, "en", { numeric: true }));
@@ -2497,13 +2547,12 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     if (!state.cluster) await lookAtRecentJobs();
     noteSources(jobs);
     const incidents = await withOlder(overview.incidents);
-    const feed = state.cluster ? tell(state.feed, state.cluster, cluster, /* @__PURE__ */ new Date()) : [...state.feed, ...earlierEvents(cluster, /* @__PURE__ */ new Date())];
     const now = performance.now();
-    const moves2 = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({ at }) => now - at < MOVES_MS)];
+    const moves = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({ at }) => now - at < MOVES_MS)];
     if (!state.view) location.replace(status.cameras ? "#cameras" : "#cluster");
     const previous = state.cluster && { workers: state.cluster.workers, copies: state.cluster.copies, at: state.at };
-    change({ cluster, feed, previous, at: now, gone: /* @__PURE__ */ new Set(), problem: "", isHubDown: false });
-    change({ incidents, moves: moves2, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second });
+    change({ cluster, previous, at: now, gone: /* @__PURE__ */ new Set(), problem: "", isSilent: false, isHubDown: false });
+    change({ incidents, moves, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second });
     for (const plan of state.plans.keys()) {
       if (!models.some((model) => model.plan === plan)) state.plans.delete(plan);
     }
@@ -2519,13 +2568,16 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     change({ minutes });
   }
   async function lookAtPictures() {
-    if (state.view !== "cameras") return hub.followResults(false);
+    const isOpen = state.view === "cameras";
+    if (!isOpen) hub.followResults(false);
+    if (!isOpen && state.picturesAllowed) return;
     const reply = await hub.ask("pictures").catch((error) => error);
     if (reply instanceof Error) {
       if (reply.cause === "unsupported") change({ picturesAllowed: false, pictures: /* @__PURE__ */ new Map() });
       return;
     }
     noteSources(reply.pictures);
+    if (!isOpen) return change({ picturesAllowed: true });
     const cameraFps = [...state.reports.values()].reduce((sum, { camera }) => sum + camera.measured_fps, 0);
     const isShown = !document.hidden;
     hub.followResults(isShown && cameraFps <= MAX_FOLLOWED_FPS);
@@ -2602,8 +2654,21 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         const whole = await hub.ask("job", { name: followed.job });
         Object.assign(followed, { whole }, await hub.ask("checkpoints", { name: followed.job }).catch(() => ({})));
       } catch (error) {
-        if (error.cause && !followed.url) followed.problem = "The hub does not keep this job any more.";
+        if (error.cause && followed !== state.sent) followed.problem = "The hub does not keep this job any more.";
       }
+      change({});
+    }
+  }
+  async function lookAtMaps() {
+    const { sent } = state;
+    if (!sent || state.picturesAllowed === false) return;
+    for (const tensor of missingMaps(stagesOf(state.plans.get(sent.whole?.plan ?? "") ?? []), sent)) {
+      if (sent !== state.sent) return;
+      const channels = await actions.fetchChannels(sent.job, tensor).catch(({ message }) => {
+        sent.mapsProblem = `A feature map cannot be drawn: ${message}.`;
+        return [];
+      });
+      sent.maps.set(tensor, byDetail(channels));
       change({});
     }
   }
@@ -2644,7 +2709,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       },
       disconnected: () => {
         if (state.connection === "connecting") explainRefusal();
-        else if (state.connection !== "password") change({ connection: "lost" });
+        else if (state.connection !== "password") change({ connection: "lost", isSilent: true });
       },
       refused: () => {
         saveUser();
@@ -2658,21 +2723,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       camera: (camera) => {
         if (state.removed.has(camera.name) && state.removed.get(camera.name) === camera.revision) return;
         state.removed.delete(camera.name);
-        const hadFailed = state.reports.get(camera.name)?.camera.state === "failed";
-        const name = camera.display_name || camera.name;
         state.reports.set(camera.name, { camera, at: performance.now() });
-        if (!hadFailed && camera.state === "failed") announce({ text: `${name}: ${camera.problem}`, bad: true });
-        if (hadFailed && camera.state === "online") announce({ text: `${name} is back` });
       },
       status: (service, id, online) => {
-        if (service === "worker") {
-          if (!online) change({ gone: /* @__PURE__ */ new Set([...state.gone, id]) });
-          return;
-        }
-        if (service === "hub") change({ isHubDown: !online });
-        const known = services.get(`${service}/${id}`);
-        services.set(`${service}/${id}`, online);
-        if (online !== (known ?? true)) announce({ ...serviceNews(service, id, online), undated: known === void 0 });
+        if (service === "worker" && !online) change({ gone: /* @__PURE__ */ new Set([...state.gone, id]) });
+        if (service === "hub") change(online ? { isHubDown: false, picturesAllowed: void 0 } : { isHubDown: true, isSilent: true });
       },
       changed: () => {
         changedAt = performance.now();
@@ -2700,13 +2755,13 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     },
     show: (model) => change({ shown: model }),
     send: async (model, file) => {
-      if (state.sent?.url) URL.revokeObjectURL(state.sent.url);
+      if (state.sent) URL.revokeObjectURL(state.sent.url);
       const picture = new Uint8Array(await file.arrayBuffer());
-      const isSplit = state.cluster?.models.some(({ name, partitions, windows, then }) => name === model && partitions > 3 && !windows && !then);
-      const job = hub.send(model, picture, file.name, Boolean(isSplit), (problem) => {
+      const keepsMaps = state.cluster?.models.some((one) => one.name === model && hasFeatureMaps(one));
+      const job = hub.send(model, picture, file.name, Boolean(keepsMaps), (problem) => {
         if (state.sent === sent) change({ sent: Object.assign(sent, { problem }) });
       });
-      const sent = { url: URL.createObjectURL(file), job };
+      const sent = { job, model, url: URL.createObjectURL(file), maps: /* @__PURE__ */ new Map() };
       change({ sent });
       looks[1]?.();
     },
@@ -2715,6 +2770,13 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       change({ opened: job ? { job } : void 0 });
       looks[1]?.();
     },
+    // The hub does not know that a session's connection is an operator's, so the gateway asks for it.
+    fetchChannels: async (job, tensor) => {
+      const name = `${job}/${tensor}`;
+      const reply = currentUser()?.session ? JSON.parse(await perform("channels", { name })) : await hub.askAsOperator("channels", name);
+      return reply.channels;
+    },
+    showCameraTabs: () => change({ showsCameraTabs: true }),
     showForm: (form) => change({ form }),
     forget: ({ name, revision }) => {
       state.removed.set(name, revision);
@@ -2734,6 +2796,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   function followAddress() {
     const [kind, name] = location.hash.slice(1).split("/");
     const view = kind === "job" ? "cluster" : kind === "visit" ? "visits" : VIEWS.find((one) => one === kind);
+    if (view && view !== "cluster") actions.showCameraTabs();
     change({ view: view ?? state.view, form: void 0, visit: void 0, opened: kind === "job" && name ? { job: name } : void 0 });
     looks.forEach((look) => look());
   }
@@ -2748,6 +2811,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     repeat(lookAtCameras, whileSeen(EVENTS_MS)),
     repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
     repeat(async () => state.view === "cameras" ? lookAtRecentJobs() : void 0, whileSeen(RECENT_MS)),
-    repeat(lookAtHour, whileSeen(COUNTS_MS))
+    repeat(lookAtHour, whileSeen(COUNTS_MS)),
+    repeat(lookAtMaps, whileSeen(QUICK_LOOK_MS))
   );
 })();

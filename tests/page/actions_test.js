@@ -7,14 +7,12 @@ import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 import mqtt from 'mqtt';
 
-import {button, logIn, open, openPanel, PUBLIC_NAME, shoot, showView, submit} from './browser.js';
+import {button, fitsScreen, logIn, open, openPanel, PUBLIC_NAME, shoot, showView, submit} from './browser.js';
 import {Cluster, GuardedCluster, Machines, root, until} from './cluster.js';
 
 const PHONE = {viewport: {width: 390, height: 800}, colorScheme: 'dark'};
 const model = name => join(root, 'models', name);
 const hasFocus = locator => locator.evaluate(element => element === document.activeElement);
-const fitsScreen = page => page.evaluate(() => [document.documentElement, ...document.querySelectorAll('dialog')]
-  .every(element => element.scrollWidth <= element.clientWidth));
 
 async function escape(page) {
   await page.keyboard.press('Escape');
@@ -259,6 +257,16 @@ describe('A cluster with logins and roles', () => {
     await page.getByText('There are no cameras yet').waitFor();
     assert.deepEqual(await cameras(), []);
     assert.deepEqual(page.faults, []);
+  });
+
+  test('only an operator can draw a checkpoint', {skip: Boolean(Machines.NAMES)}, async () => {
+    const [{job}] = await cluster.json('infer', model('images/star.jpg'), '--model', 'street', '--keep-outputs');
+    for (const [name, outcome] of [['alice', 'canvas'], ['guest', '.warning:has-text("operator")']]) {
+      const own = await logIn(cluster, name, {url: `${cluster.gatewayUrl}#job/${job}`});
+      await own.getByRole('button', {name: /^Draw v/}).first().click();
+      await own.locator('.checkpoints').locator(outcome).first().waitFor();
+      await own.close();
+    }
   });
 });
 

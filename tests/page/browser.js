@@ -1,6 +1,6 @@
 // Starts Chromium for a test file.
-import {mkdirSync} from 'node:fs';
-import {join} from 'node:path';
+import {mkdirSync, readFileSync} from 'node:fs';
+import {basename, join} from 'node:path';
 import {after, before} from 'node:test';
 import {chromium} from 'playwright-core';
 
@@ -30,12 +30,29 @@ export async function open(url, options = {}) {
 
 export const shoot = (page, name, fullPage = true) => folder && page.screenshot({path: join(folder, `${name}.png`), fullPage});
 
-export const showView = async (page, view) => {
-  await page.getByRole('navigation').getByRole('link', {name: view}).click();
-  await page.locator('nav [aria-current]', {hasText: view}).waitFor();
-};
-
 export const button = (within, name) => within.getByRole('button', {name, exact: true});
+
+export const fitsScreen = page => page.evaluate(() => [document.documentElement, ...document.querySelectorAll('dialog')]
+  .every(element => element.scrollWidth <= element.clientWidth));
+
+export const shadesOf = canvas => canvas.evaluate(one => new Set(one.getContext('2d').getImageData(0, 0, one.width, one.height).data).size);
+
+export async function showView(page, view) {
+  const tabs = page.getByRole('navigation');
+  // This takes one step, because the button goes as soon as a camera appears.
+  if (view !== 'cluster') await tabs.evaluate(element => element.querySelector('button')?.click());
+  await tabs.getByRole('link', {name: view}).click();
+  await tabs.locator('[aria-current]', {hasText: view}).waitFor();
+}
+
+export async function dropPhoto(page, file) {
+  await page.locator('.photo').waitFor();
+  await page.locator('.lane').first().evaluate((lane, [name, base64]) => {
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File([Uint8Array.from(atob(base64), byte => byte.charCodeAt(0))], name));
+    lane.dispatchEvent(new DragEvent('drop', {dataTransfer, bubbles: true}));
+  }, [basename(file), readFileSync(file, 'base64')]);
+}
 
 export async function openPanel(page, name) {
   await showView(page, /^(Deploy|Drain|Resume)/.test(name) ? 'cluster' : 'cameras');

@@ -4,10 +4,11 @@ import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 
-import {open, shoot, showView} from './browser.js';
+import {button, fitsScreen, open, shoot, showView} from './browser.js';
 import {Cluster, GuardedHub, root, until} from './cluster.js';
 
 const star = join(root, 'models/images/star.jpg');
+const RED = '.bad, .lane.offline, .part.left';
 
 describe('A cluster that is harmed', () => {
   const cluster = new Cluster();
@@ -25,8 +26,9 @@ describe('A cluster that is harmed', () => {
     await page.getByText(/^star \d+ %$/).first().waitFor();
     for (const name of ['w1', 'w2', 'w3']) await page.locator(`[data-worker=${name}]`).waitFor();
     const partitions = JSON.parse((await cluster.hyps('get', 'partitions', '-o', 'json')).stdout).partitions;
-    assert.equal(await page.locator('.partition').count(), new Set(partitions.map(({partition}) => partition)).size);
-    assert.equal(await page.locator('.bad, .gone').count(), 0);
+    for (const {partition, worker} of partitions) await page.locator(`[data-holder=${worker}] [data-partition="${partition}"]`).waitFor();
+    assert.equal(await page.locator('.part:not(.left)').count(), partitions.length);
+    assert.equal(await page.locator(RED).count(), 0);
     await shoot(page, 'cluster');
   });
 
@@ -34,12 +36,15 @@ describe('A cluster that is harmed', () => {
     const name = '<img src=x onerror="document.title=1">.jpg';
     await page.locator('input[type=file]').setInputFiles({name, mimeType: 'image/jpeg', buffer: readFileSync(star)});
     await page.getByRole('status').getByText(/^star/).waitFor();
-    await page.locator('.sent .timeline').getByText('ingest').waitFor();
+    await button(page, 'Timeline').click();
+    await page.getByRole('dialog', {name}).locator('.timeline').getByText('ingest').waitFor();
+    await button(page, 'Close').click();
     await page.getByRole('button', {name}).waitFor();
     assert.equal(await page.title(), 'hyps');
     await page.locator('input[type=file]').setInputFiles({name: 'no.jpg', mimeType: 'image/jpeg', buffer: Buffer.from('no image')});
     await page.getByRole('status').getByText(/not an image/).waitFor();
-    await page.getByRole('log').getByText(/no\.jpg failed: .*not an image/).waitFor();
+    await page.locator('.jobs .failed', {hasText: 'no.jpg'}).getByText(/not an image/).waitFor();
+    await button(page, 'Show the last hour').click();
     await page.locator('.chart .axis', {hasText: '60 min ago'}).first().waitFor();
     await shoot(page, 'picture');
   });
@@ -56,7 +61,7 @@ describe('A cluster that is harmed', () => {
   });
 
   test('a killed worker is red and its work elsewhere within a second', async () => {
-    const held = name => page.locator('.chip', {hasText: new RegExp(`^${name}`)}).count();
+    const held = name => page.locator(`[data-holder=${name}] .part:not(.left)`).count();
     const victim = await until('a worker with work', async () => {
       for (const name of ['w3', 'w2', 'w1']) if (await held(name) > 0) return name;
     });
@@ -85,7 +90,8 @@ describe('A cluster that is harmed', () => {
     await phone.locator('.camera', {hasText: 'Haustür'}).waitFor({state: 'detached', timeout: 10_000});
     await showView(phone, 'cluster');
     await phone.reload();
-    for (const text of [/w\d crashed/, /the camera porch: /, 'no.jpg failed']) await phone.locator('.feed').getByText(text).first().waitFor();
+    for (const text of [/w\d crashed/, /the camera porch: /]) await phone.locator('.incidents').getByText(text).first().waitFor();
+    await phone.locator('.jobs .failed', {hasText: 'no.jpg'}).waitFor();
     assert.deepEqual(phone.faults, []);
     await phone.close();
   });
@@ -94,21 +100,23 @@ describe('A cluster that is harmed', () => {
     cluster.kill('mosquitto');
     await page.getByRole('alert').getByText('The broker is unreachable').waitFor();
     await page.getByRole('alert').waitFor({state: 'detached'});
+    await page.locator('.incidents').getByText(/The broker stopped/).waitFor();
     cluster.kill('hub');
-    await page.getByRole('log').getByText('the hub is offline').waitFor();
+    await page.locator('.head').getByText('hub offline').waitFor();
     await cluster.hyps('infer', star);
-    await page.getByRole('log').getByText('the hub is back').waitFor();
+    await page.locator('.incidents').getByText(/The hub restarted/).waitFor();
+    await page.locator('.head').getByText('hub offline').waitFor({state: 'detached'});
     await page.getByRole('alert').waitFor({state: 'detached'});
   });
 
   test('on a phone, in the dark, and by keyboard', async () => {
     const phone = await open(`${cluster.url}#cluster`, {viewport: {width: 390, height: 800}, colorScheme: 'dark'});
-    await phone.locator('.partition').first().waitFor();
-    assert.ok(await phone.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'it is wider than the screen');
+    await phone.locator('.part').first().waitFor();
+    assert.ok(await fitsScreen(phone), 'it is wider than the screen');
     const job = phone.locator('.jobs button').first();
     await job.focus();
     await phone.keyboard.press('Enter');
-    await phone.getByRole('button', {name: 'Close'}).waitFor();
+    await button(phone, 'Close').waitFor();
     await phone.locator('.job .timeline li').first().waitFor();
     await shoot(phone, 'phone');
     assert.deepEqual([...page.faults, ...phone.faults], []);
@@ -127,7 +135,7 @@ test('Without show_pictures, a camera has a card and a hint', async context => {
   await showView(page, 'cameras');
   await page.locator('.camera', {hasText: 'door'}).waitFor();
   await page.getByText('HYPS_SHOW_PICTURES=true').waitFor();
-  assert.equal(await page.locator('.bad, .gone').count(), 0, 'a normal deployment is red');
+  assert.equal(await page.locator(RED).count(), 0, 'a normal deployment is red');
   await page.close();
 });
 
@@ -153,17 +161,19 @@ test('Windows and second models appear in the plan, results, timeline and events
   for (const [name, options] of [['regions', {}], ['regions-phone', {viewport: {width: 390, height: 800}, colorScheme: 'dark'}]]) {
     const page = await open(cluster.gatewayUrl, options);
     await page.getByLabel('Model', {exact: true}).selectOption('traffic');
-    await page.locator('.partition', {hasText: 'windows'}).getByText('up to 5 tasks per image').waitFor();
-    assert.deepEqual(await page.locator('.partition b').allTextContents(), ['ingest', 'windows', 'join01', 'shapes', 'report']);
-    assert.deepEqual(await page.locator('.flow').allTextContents(), ['windows', 'results', 'crops', 'results']);
+    await page.locator('.stage', {has: page.locator('[data-partition=windows]')}).getByText('up to 5 tasks per image').waitFor();
+    const stages = await page.locator('.stage').evaluateAll(all => all.map(stage => stage.querySelector('.part b').textContent));
+    assert.deepEqual(stages, ['decode', 'windows', 'merge', 'shapes', 'result']);
     await page.locator('input[type=file]').setInputFiles(street);
     await page.locator('.sent .objects').getByText(/^(car|person) \d+ % \(shapes: \w+ \d+ %\)$/).waitFor();
     await page.locator('.sent').getByText(/^shapes skipped \d+ objects?, because its limit is 1 crop per image/).waitFor();
     await page.locator('.sent svg').getByText(/^(car|person) · \w+$/).waitFor();
-    const tasks = await page.locator('.sent .track span').evaluateAll(bars => bars.map(({title}) => title.split(':')[0]));
-    assert.deepEqual([...new Set(tasks)].filter(task => task.includes('[')).sort(), ['shapes[0]', ...[0, 1, 2, 3, 4].map(i => `windows[${i}]`)]);
-    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'it is wider than the screen');
     await shoot(page, name);
+    await button(page, 'Timeline').click();
+    await page.locator('.timeline').waitFor();
+    const tasks = await page.locator('.track span').evaluateAll(bars => bars.map(({title}) => title.split(':')[0]));
+    assert.deepEqual([...new Set(tasks)].filter(task => task.includes('[')).sort(), ['shapes[0]', ...[0, 1, 2, 3, 4].map(i => `windows[${i}]`)]);
+    assert.ok(await fitsScreen(page), 'it is wider than the screen');
     assert.deepEqual(page.faults, []);
     await page.close();
   }
@@ -187,7 +197,7 @@ describe('Three control nodes', () => {
     await page.getByText('survives a failure').waitFor();
     const {stdout} = await cluster.hyps('chaos', 'kill', 'leader', '--watch', '1');
     assert.match(stdout, /c1 killed[^]* c[23] was elected as the new leader[^]* 0 failed, 0 wrong/);
-    await page.getByText(/c[23] was elected as the new leader/).waitFor();
+    await page.locator('.incidents').getByText(/The hub on c[23] took over/).waitFor();
     await page.getByText(/^c[23] leads$/).waitFor();
     await page.locator('.head').getByText('c1 is offline').waitFor();
     await shoot(page, 'failover');

@@ -12,6 +12,9 @@ export const root = process.env.HYPS_ROOT;
 const program = name => join(process.env.HYPS_BIN ?? join(root, 'build/release/bin'), name);
 const run = promisify(execFile);
 
+// With these settings, a frozen worker holds a job in its middle, and is neither replaced nor helped.
+export const WAITS_FOR_FROZEN_WORKERS = {HYPS_WORKER_SILENCE_PHI: '100', HYPS_WORKER_SILENCE_MS: '60000', HYPS_HELP_AFTER_MS: '0', HYPS_STRAGGLER_AFTER_MS: '60000'};
+
 export async function until(what, condition, ms = 30_000) {
   const end = Date.now() + ms;
   for (;;) {
@@ -158,7 +161,7 @@ export class SecuredCluster extends GuardedCluster {
     const certificate = name => join(certs, name, `${name}.crt`);
     const service = (kind, id, more) => this.start(program(`hyps-${kind}`),
       Object.entries({id, broker_port: ports[1883], broker_certificate: certificate(id), ...more}).flatMap(setting => ['--set', setting.join('=')]));
-    service('hub', 'hub', {data_folder: join(this.folder, 'hub'), metrics_port: 0});
+    service('hub', 'hub', {data_folder: join(this.folder, 'hub'), metrics_port: 0, show_pictures: true});
     service('manager', 'manager');
     for (const id of this.workers) service('worker', id, {zone: 'safe', memory: '64M', threads: 1});
     service('gateway', 'gateway', {http_port: httpPort, http_certificate: certificate('broker'), websocket_port: ports[8080], users_port: ports[8883]});

@@ -1,11 +1,10 @@
 // What the dashboard says when a worker or the hub is killed, and when a worker computes wrongly.
 import assert from 'node:assert/strict';
-import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 
-import {button, open, shoot} from './browser.js';
-import {Cluster, root, until} from './cluster.js';
+import {button, dropPhoto, open, shadesOf, shoot} from './browser.js';
+import {Cluster, root, until, WAITS_FOR_FROZEN_WORKERS} from './cluster.js';
 import {star, stream} from './stream.js';
 
 describe('Recoveries', () => {
@@ -14,8 +13,7 @@ describe('Recoveries', () => {
   const incident = text => page.locator('.incidents li', {hasText: text});
   let page;
   before(async () => {
-    // A frozen worker holds a job in its middle, and is neither replaced nor helped.
-    await cluster.up(5, {HYPS_SHOW_PICTURES: 'true', HYPS_WORKER_SILENCE_PHI: '100', HYPS_WORKER_SILENCE_MS: '60000', HYPS_HELP_AFTER_MS: '0', HYPS_STRAGGLER_AFTER_MS: '60000'});
+    await cluster.up(5, {HYPS_SHOW_PICTURES: 'true', ...WAITS_FOR_FROZEN_WORKERS});
     await cluster.hyps('deploy', join(root, 'models/shapes.onnx'));
     page = await open(cluster.gatewayUrl);
     await page.getByText('Nothing has failed').waitFor();
@@ -47,18 +45,14 @@ describe('Recoveries', () => {
   }
 
   test('a dropped image has checkpoints, which can be drawn', async () => {
-    await page.locator('.part.slice').first().waitFor();
-    await page.evaluate(bytes => {
-      const dataTransfer = new DataTransfer();
-      dataTransfer.items.add(new File([new Uint8Array(bytes)], 'star.jpg'));
-      document.querySelector('.hub').dispatchEvent(new DragEvent('drop', {dataTransfer, bubbles: true}));
-    }, [...readFileSync(star)]);
+    await dropPhoto(page, star);
     await page.getByRole('status').getByText(/^star/).waitFor();
-    await page.getByRole('button', {name: /^Draw [vt]/}).first().click();
-    const shades = await page.getByRole('img', {name: 'Channel 0'}).evaluate(one => new Set(one.getContext('2d').getImageData(0, 0, one.width, one.height).data).size);
-    assert.ok(shades > 2);
+    await button(page, 'Timeline').click();
+    const panel = page.getByRole('dialog');
+    await panel.getByRole('button', {name: /^Draw [vt]/}).first().click();
+    assert.ok(await shadesOf(panel.getByRole('img', {name: 'Channel 0'})) > 2);
     await shoot(page, 'checkpoints', false);
-    await page.evaluate(() => scrollTo(0, 0));
+    await button(panel, 'Close').click();
   });
 
   test('a killed worker', async () => {
@@ -85,7 +79,7 @@ describe('Recoveries', () => {
     cluster.children[0].kill('SIGSTOP');  // Otherwise, `hyps up` restarts the hub immediately.
     try {
       cluster.kill('hub');
-      await page.getByText('The hub is down').waitFor();
+      await page.locator('.lane', {hasText: 'Hub'}).getByText('✕ down').waitFor();
       await shootBoth('hub-down');
     } finally {
       cluster.children[0].kill('SIGCONT');
@@ -106,10 +100,11 @@ describe('Recoveries', () => {
     context.after(await stream(cluster, 2));
     await cluster.hyps('chaos', 'corrupt', worker, '--image', star, '--jobs', '1');
     await page.locator(`[data-worker=${worker}]`).getByText('⚠ quarantined').waitFor();
-    await page.locator('.part.replica').first().waitFor();
+    await page.getByText('2 of 3 replicas must agree').first().waitFor();
     await page.locator('.votes').getByText(`${worker} differs`).first().waitFor();
     const panel = await openJobOf(new RegExp(`${worker} computed \\S+ wrongly, and was quarantined`), 'corrupt');
     await panel.locator('li.outvoted', {hasText: `on ${worker}`}).getByText(/outvoted by w\d/).first().waitFor();
+    assert.doesNotMatch(await panel.innerText(), /oneDNN|libc/);
     assert.deepEqual(page.faults, []);
   });
 });

@@ -5,7 +5,7 @@ import {createServer} from 'node:http';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 
-import {button, logIn, open, openPanel, shoot, showView, submit} from './browser.js';
+import {button, dropPhoto, logIn, open, openPanel, shoot, showView, submit} from './browser.js';
 import {Machines, root, SecuredCluster, until} from './cluster.js';
 
 describe('A secured cluster', () => {
@@ -39,7 +39,7 @@ describe('A secured cluster', () => {
       await page.reload();
       await drainAndResume(page);
       await page.locator('input[type=file]').setInputFiles(join(root, 'models/images/star.jpg'));
-      await page.locator('.sent').getByText(/star/).first().waitFor();
+      await page.locator('.photo').getByText(/^star/).waitFor();
       assert.equal(await page.getByText('This cluster is open').count(), 0);
       assert.ok(!(await page.evaluate(() => JSON.stringify(sessionStorage))).includes(cluster.passwords.alice));
       await button(page, 'Log out').click();
@@ -48,6 +48,15 @@ describe('A secured cluster', () => {
       assert.deepEqual(page.faults, []);
       await page.close();
     }
+  });
+
+  test('draws the feature maps of an operator’s photo', {skip: Boolean(Machines.NAMES)}, async () => {
+    await cluster.hyps('deploy', join(cluster.models, 'shapes.onnx'), '--slices', '/fc1/Gemm=2');
+    const page = await logIn(cluster, 'alice');
+    await page.locator('.stage-head').getByText('in 2 slices').waitFor();
+    await dropPhoto(page, join(root, 'models/images/star.jpg'));
+    await page.locator('.maps canvas').first().waitFor();
+    await page.close();
   });
 
   test('lets a guest only watch, until the session is revoked', async () => {
