@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "common/api/replies/json.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
@@ -16,15 +16,13 @@
 namespace hyps::cli {
 namespace {
 
-using nlohmann::json;
-
 struct ImageSize {
   int height = 0;
   int width = 0;
   bool is_exact = false;  // Otherwise it is the shorter side.
 };
 
-ImageSize image_size(const json& size) {
+ImageSize image_size(const Json& size) {
   if (size.is_object() && size.contains("height"))
     return {size.at("height").get<int>(), size.at("width").get<int>(), true};
   if (size.is_object() && size.contains("max_height"))
@@ -33,29 +31,29 @@ ImageSize image_size(const json& size) {
   return {side, side};
 }
 
-bool is_processor(const json& processor, const char* family) {
+bool is_processor(const Json& processor, const char* family) {
   return processor.value("image_processor_type", processor.value("feature_extractor_type", ""))
       .starts_with(family);
 }
 
 // Fast processors write null for what is not set.
-json without_nulls(const json& value) {
+Json without_nulls(const Json& value) {
   if (!value.is_object()) return value;
-  json kept = json::object();
+  Json kept = Json::object();
   for (const auto& [key, member] : value.items()) {
     if (!member.is_null()) kept[key] = without_nulls(member);
   }
   return kept;
 }
 
-void read_geometry(const json& processor, TransformersFiles& files) {
+void read_geometry(const Json& processor, TransformersFiles& files) {
   constexpr int kStretchedFrom = 384;  // ConvNeXt's processor crops only smaller inputs.
   const ImageSize size = image_size(processor.at("size"));
   ImageSize input = size;
   int side = size.height;
   bool crops = processor.value("do_center_crop", processor.contains("crop_size"));
   if (crops) input = image_size(processor.at("crop_size"));
-  if (const json share = processor.value("crop_pct", json()); share.is_number()) {
+  if (const Json share = processor.value("crop_pct", Json()); share.is_number()) {
     crops = side < kStretchedFrom;
     if (crops) side = static_cast<int>(side / std::clamp(share.get<double>(), 0.1, 1.0));
   }
@@ -81,16 +79,16 @@ void read_geometry(const json& processor, TransformersFiles& files) {
 
 // Applies a function to one number, or to that of each channel.
 template <typename Function>
-json for_each_channel(json values, Function function) {
-  for (json& value : values) value = function(value.get<double>());
+Json for_each_channel(Json values, Function function) {
+  for (Json& value : values) value = function(value.get<double>());
   return values;
 }
 
-void read_values(const json& processor, TransformersFiles& files) {
+void read_values(const Json& processor, TransformersFiles& files) {
   const bool normalises = processor.value("do_normalize", processor.contains("image_mean"));
   const bool rescales = processor.value("do_rescale", true);
-  json mean = normalises ? processor.at("image_mean") : json(0);
-  json deviation = normalises ? processor.at("image_std") : json(1);
+  Json mean = normalises ? processor.at("image_mean") : Json(0);
+  Json deviation = normalises ? processor.at("image_std") : Json(1);
   // EfficientNet's processor has these two.
   if (rescales && processor.value("rescale_offset", false))
     mean = for_each_channel(mean, [](double value) { return value + 1; });
@@ -100,12 +98,12 @@ void read_values(const json& processor, TransformersFiles& files) {
   }
   files.values = {
       {"channels", processor.value("do_flip_channel_order", false) ? "bgr" : "rgb"},
-      {"scale", rescales ? dump(processor.value("rescale_factor", json(1.0 / 255))) : "1"},
+      {"scale", rescales ? dump(processor.value("rescale_factor", Json(1.0 / 255))) : "1"},
       {"mean", dump(mean)},
       {"deviation", dump(deviation)}};
 }
 
-void find_unknown_steps(const json& processor, TransformersFiles& files) {
+void find_unknown_steps(const Json& processor, TransformersFiles& files) {
   constexpr std::array kKnown{"do_center_crop",   "do_convert_annotations",
                               "do_convert_rgb",   "do_flip_channel_order",
                               "do_normalize",     "do_pad",
@@ -126,16 +124,16 @@ void check_settings(const TransformersFiles& files) {
   }
 }
 
-void read_processor(const json& processor, TransformersFiles& files) {
+void read_processor(const Json& processor, TransformersFiles& files) {
   read_geometry(processor, files);
   read_values(processor, files);
   find_unknown_steps(processor, files);
-  files.is_bilinear = processor.value("resample", json(2)) == 2;  // It is a filter of Pillow.
+  files.is_bilinear = processor.value("resample", Json(2)) == 2;  // It is a filter of Pillow.
   check_settings(files);
   files.processor_file = kProcessorFile;
 }
 
-void read_combined_processor(const json& processor, TransformersFiles& files) {
+void read_combined_processor(const Json& processor, TransformersFiles& files) {
   if (!processor.contains("image_processor") || !files.values.empty()) return;
   read_processor(processor.at("image_processor"), files);
   files.processor_file = kCombinedProcessorFile;
@@ -162,8 +160,8 @@ void add_label(std::string name, TransformersFiles& files) {
 }
 
 // timm keeps its preprocessing and its labels in config.json too.
-void read_timm_config(const json& config, TransformersFiles& files) {
-  const json& usual = config.at("pretrained_cfg");
+void read_timm_config(const Json& config, TransformersFiles& files) {
+  const Json& usual = config.at("pretrained_cfg");
   files.model_type = "timm";
   files.processor_file = kConfigFile;
   files.channels = usual.at("input_size").at(0).get<int>();
@@ -181,18 +179,18 @@ void read_timm_config(const json& config, TransformersFiles& files) {
   read_values({{"image_mean", usual.at("mean")}, {"image_std", usual.at("std")}}, files);
   check_settings(files);
   files.task = {{"task", config.value("num_classes", 1) > 0 ? "classify" : "embed"}};
-  const json descriptions = config.value("label_descriptions", json::object());
-  for (const json& name : config.value("label_names", json::array()))
+  const Json descriptions = config.value("label_descriptions", Json::object());
+  for (const Json& name : config.value("label_names", Json::array()))
     add_label(descriptions.value(name.get<std::string>(), name.get<std::string>()), files);
 }
 
-void read_model_config(const json& config, TransformersFiles& files) {
+void read_model_config(const Json& config, TransformersFiles& files) {
   if (config.contains("pretrained_cfg")) return read_timm_config(config, files);
   if (!config.contains("model_type")) return;  // Many programs have a file of this name.
   files.model_type = config.at("model_type");
-  if (config.value("num_channels", json()) == 1) files.channels = 1;
+  if (config.value("num_channels", Json()) == 1) files.channels = 1;
   files.major_version = std::strtol(config.value("transformers_version", "").c_str(), nullptr, 10);
-  const auto architectures = config.value("architectures", json());
+  const auto architectures = config.value("architectures", Json());
   if (!architectures.empty())
     files.task = task_of_architecture(architectures.at(0).get<std::string>());
   const std::string problem = config.value("problem_type", "");
@@ -200,7 +198,7 @@ void read_model_config(const json& config, TransformersFiles& files) {
     if (problem == "multi_label_classification") files.task["probability"] = "sigmoid";
     if (problem == "regression") files.task["probability"] = "none";
   }
-  const json names = config.value("id2label", json::object());
+  const Json names = config.value("id2label", Json::object());
   if (names.value("0", "") == "LABEL_0") return;  // A placeholder.
   for (std::size_t id = 0; id < names.size(); ++id)
     add_label(names.at(std::to_string(id)).get<std::string>(), files);
