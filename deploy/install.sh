@@ -34,14 +34,16 @@ case $system$release in
       libpng16-16t64 libzip5 libspdlog1.15 libfmt10 libyaml-cpp0.8
       libheif-plugin-libde265 libssl3t64
     )
-    test_versioned=(libclang-rt-19-dev libomp-19-dev docker-cli)
+    openmp=libomp-19-dev
+    test_versioned=(libclang-rt-19-dev docker-cli)
     ;;
   *)
     versioned=(
       librocksdb7.8 libdnnl2 libxnnpack0 libonnx1 libprotobuf32
       libpng16-16 libzip4 libspdlog1.10 libfmt9 libyaml-cpp0.7 libssl3
     )
-    test_versioned=(libclang-rt-14-dev libomp-14-dev)
+    openmp=libomp-14-dev
+    test_versioned=(libclang-rt-14-dev)
     ;;
 esac
 run=(
@@ -66,7 +68,7 @@ build=(
 )
 dev=(clang lld)
 basic_test=(
-  libonnx-testdata python3-onnx python3-numpy python3-pil python3-paho-mqtt procps patch openssl
+  libonnx-testdata python3-onnx python3-numpy python3-pil python3-paho-mqtt procps patch openssl "$openmp"
 )
 test=(
   python3-kubernetes systemd systemd-container
