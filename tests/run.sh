@@ -56,7 +56,8 @@ if [[ $extent == --quick ]]; then
 fi
 
 # Tests of real processes wait about half of the time, so the libraries are tested meanwhile.
-niceness=10 in_background libraries test_libraries
+# With a lower priority, they would starve on a busy machine.
+niceness=0 in_background libraries test_libraries
 stage "The main job with real processes: split, publish, kill and vote" test_main_job
 stage "The libraries and the simulation" show_background libraries
 
