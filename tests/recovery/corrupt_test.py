@@ -35,6 +35,9 @@ class Corruption(unittest.TestCase):
 
     def heal(self, model, image):
         self.site.hyps("chaos", "heal")
+        if IS_LONG:  # Each quarantine of a worker lasts twice as long as the one before.
+            for worker in status(self.site)["workers_quarantined"]:
+                self.site.hyps("drain", worker, "--release")
         eventually(lambda: self.site.hyps("infer", "--model", model, *[image] * 4)
                    and not status(self.site)["workers_quarantined"], 120)
 
