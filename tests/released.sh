@@ -30,6 +30,10 @@ if [[ $(findmnt -no OPTIONS /dev/shm) != *noexec* && $(df --output=avail /dev/sh
 fi
 status=0
 for release in "${check%/check}"/*/; do
-  "$check" "$bin" "$(basename "$release")" || status=$?
+  # By default, the hub of every release deletes a finished job's checkpoints after a day. Recorded ones are older than
+  # that, so the hub must be told to keep them before the check can compare their bytes.
+  settings=()
+  [[ ! -f $release/said/checkpoints.txt ]] || settings=(HYPS_KEEP_FEATURE_MAPS_HOURS=100000)
+  env "${settings[@]}" "$check" "$bin" "$(basename "$release")" || status=$?
 done
 exit $status
