@@ -51,6 +51,17 @@ def ask(pi, what):
     return json.loads(pi.ssh(f"sudo hyps get {what} -o json"))
 
 
+def interrupted_tasks(events, worker):
+    """The tasks that the worker began and another completed, except those stolen from its queue."""
+    def tasks(condition):
+        return {(event["job"], event["partition"]) for event in events if condition(event)}
+
+    begun = tasks(lambda event: event["event"] == "started" and event["worker"] == worker)
+    stolen = tasks(lambda event: event.get("taken_from") == worker)
+    by_others = tasks(lambda event: event["event"] == "stored" and event["worker"] != worker)
+    return (begun - stolen) & by_others
+
+
 def dashboard_login(pi, keys, password):
     """The broker's return code for a browser that connects through the gateway."""
     versions = getattr(mqtt, "CallbackAPIVersion", None)
@@ -150,22 +161,39 @@ class Cluster(unittest.TestCase):
             self.assertEqual((worker["zone"], worker["cores"]), ("safe", os.cpu_count()))
         self.assertNotIn(" warning ", self.pis[0].ssh("cd /opt/hyps && docker compose logs"))
         self.assertIn("horizontal", shell(split))
+        subscribe, select = listen.split("|")
 
-        def assert_a_job_resumes(fault, victim):
-            with in_background(listen) as listener:
+        def events_during(fault):
+            """Returns once all of the manual's 900 images are answered."""
+            with in_background(f"exec {subscribe}") as listener:
                 time.sleep(1)
                 fault()
-                event = json.loads(listener.stdout.readline())
-            self.assertEqual(event["worker"], victim)
-            wait_until(lambda: not any(ask(self.pis[0], "status")[f"jobs_{state}"]
-                                       for state in ("running", "waiting")), "all results")
-            timeline = shell(logs.replace("JOB", event["job"]))
-            self.assertRegex(timeline, r"(?s)recovered.*answered")
+                events, answered = [], set()
+                while len(answered) < 900:
+                    events.append(json.loads(listener.stdout.readline()))
+                    if events[-1]["event"] == "answered":
+                        answered.add(events[-1]["job"])
+                listener.terminate()
             self.assertEqual(ask(self.pis[0], "status")["jobs_failed"], 0)
+            return events
 
-        assert_a_job_resumes(lambda: shell(kill), "pi2")
-        shell(restart)
-        assert_a_job_resumes(lambda: (shell(kill.splitlines()[0]), self.pis[2].plug(False)), "pi3")
+        # As the manual says, the kill may fall between two tasks.
+        for _ in range(5):
+            events = events_during(lambda: shell(kill))
+            shell(restart)
+            if interrupted_tasks(events, "pi2"):
+                break
+        self.assertIn("pi2", [event["worker"] for event in events if event["event"] == "recovered"])
+        printed = subprocess.check_output(select, shell=True, text=True,
+                                          input="\n".join(map(json.dumps, events)))
+        timeline = shell(logs.replace("JOB", json.loads(printed)["job"]))
+        self.assertRegex(timeline, r"(?s)recovered.*answered")
+
+        # Speculative execution may repeat the tasks before the hub can report them as recovered.
+        events = events_during(lambda: (shell(kill.splitlines()[0]), self.pis[2].plug(False)))
+        self.assertTrue(interrupted_tasks(events, "pi3"))
+        wait_until(lambda: [worker["id"] for worker in ask(self.pis[0], "workers")["workers"]
+                            if not worker["online"]] == ["pi3"], "pi3 to be offline")
         self.pis[2].plug(True)
         for commands in rest:
             shell(commands)
