@@ -128,8 +128,8 @@ class Installation(contextlib.ExitStack):
         self.service("gateway", http_port=self.http_port, websocket_port=self.websocket_port,
                      **gateway)
         save_detector(self.home / "det.onnx")
-        self.hyps("deploy", "det.onnx")
         try:
+            self.hyps("deploy", "det.onnx")
             eventually(lambda: self.call("/v2/health/ready")[0] != 503)
         except AssertionError as error:
             for name, process in self.processes.items():
