@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Holds the programs of a folder against earlier releases: their stores, programs and commands go on working.
+# Checks that the programs in a folder open the stored data of earlier releases, and keep the latest one's commands.
 #
-#   tests/released.sh build/release/bin     exit code 77: there is nothing to hold them against
+#   tests/released.sh build/release/bin     exit code 77: there are no earlier releases
 #
 # It calls released/check if a folder beside the checkout has one. Otherwise it tests the releases that
 # tests/material/build_release.py made.
@@ -22,18 +22,4 @@ for program in "${check%/check}"/*/bin/hyps; do
   echo "SKIPPED: earlier releases; their programs do not start on this Debian: $program"
   exit 77
 done
-# The check starts each cluster in the background, and immediately reads its address from a log that the previous
-# cluster used too. If truncating that log is delayed, it uses the old address. A run for each release begins without
-# such a log, and in memory the truncation cannot wait for a busy disk.
-if [[ $(findmnt -no OPTIONS /dev/shm) != *noexec* && $(df --output=avail /dev/shm | tail -n 1) -gt 2000000 ]]; then
-  export TMPDIR=/dev/shm
-fi
-status=0
-for release in "${check%/check}"/*/; do
-  # By default, the hub of every release deletes a finished job's checkpoints after a day. Recorded ones are older than
-  # that, so the hub must be told to keep them before the check can compare their bytes.
-  settings=()
-  [[ ! -f $release/said/checkpoints.txt ]] || settings=(HYPS_KEEP_FEATURE_MAPS_HOURS=100000)
-  env "${settings[@]}" "$check" "$bin" "$(basename "$release")" || status=$?
-done
-exit $status
+exec "$check" "$bin"

@@ -53,7 +53,7 @@ def card():
 
 class Pi(Installation):
     def __init__(self, programs=BIN, disk=None):
-        super().__init__()
+        super().__init__(programs)
         self.address = "127.0.0.1", self.port
         settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
         (self.home / "broker.conf").write_text(
@@ -61,12 +61,11 @@ class Pi(Installation):
                 "134217728", str((LIMITS_MB["broker"] << 20) // 3)))
         self.spawn("broker", *self.limited("broker"), programs / "hyps-gateway", "--launch-broker",
                    "broker.conf", "run", os.environ.get("MOSQUITTO", "/usr/sbin/mosquitto"))
-        self.service("hub", folder=programs, prefix=self.limited("hub"), metrics_port=0,
+        self.service("hub", prefix=self.limited("hub"), metrics_port=0,
                      data_folder=(disk or self.home) / "hub")
-        self.service("manager", folder=programs)
+        self.service("manager")
         for name in "w1", "w2":
-            self.service("worker", name, programs, zone="safe", memory="256M", threads=1,
-                         cache_dir=name)
+            self.service("worker", name, zone="safe", memory="256M", threads=1, cache_dir=name)
         eventually(lambda: status(self)["workers_online"] == 2)
         self.hyps("deploy", SHAPES, *SPLIT)
         self.subscriber = self.enter_context(contextlib.closing(Subscriber(self.address)))

@@ -201,7 +201,7 @@ class Cluster(unittest.TestCase):
 
     def test_no_accepted_job_is_lost_in_faults_and_an_upgrade(self):
         if not OLD_IMAGE:
-            print("SKIPPED: the upgrade starts from this release; 0.3.0 is not beside the checkout")
+            print("SKIPPED: the upgrade starts from this release; 0.7.0 is not beside the checkout")
         image = ["--image", OLD_IMAGE] if OLD_IMAGE else []
         cluster_sh("up", "--control-nodes", 3, *image, *THREE)
         recorder = Recorder(SimpleNamespace(machines=self.pis[:3]), window=4)
@@ -225,8 +225,6 @@ class Cluster(unittest.TestCase):
         for pi in self.pis:
             self.assertEqual(pi.ssh("docker exec hyps-worker hyps --version").strip(), VERSION)
             self.assertEqual(len(pi.ssh("docker image ls --quiet").split()), 1)
-        # The earlier image had no such folder when Docker created the volume.
-        self.pis[0].ssh("docker exec hyps-broker test -w /var/lib/hyps/broker")
         self.assertIn("show_pictures: true",
                       self.pis[2].ssh("docker exec hyps-hub hyps-hub --print-config"))
         self.assertIn("ghost", cluster_sh("up", "--set", "hub.ghost=1", *FOUR, code=1))

@@ -22,17 +22,14 @@ trap 'stop_engine; rm -rf --one-file-system "$work"' EXIT
 [[ $EUID == 0 ]] || skip "the test machines need root"
 IMAGE=yes "$root/deploy/package.sh" "$(dpkg --print-architecture)" 13
 
-for programs in "$root"/{../*,build/material}/released/793784c/bin; do
+for programs in "$root"/{../*,build/material}/released/f0fbec8/bin; do
   "$programs/hyps" --version >/dev/null 2>&1 || continue
-  say "building an image of release 0.3.0"
+  say "building an image of release 0.7.0"
   start_engine
   make_base_image
-  ETCD=yes build_image hyps-0.3.0 prebuilt "$programs"
-  # That release started Mosquitto directly, and its gateway cannot launch it.
-  printf '%s\n' 'FROM hyps-0.3.0' 'USER root' 'RUN rm /usr/local/sbin/mosquitto' 'USER hyps' |
-    docker build --quiet --network host --tag hyps-0.3.0 - >/dev/null
-  export HYPS_OLD_IMAGE=$work/hyps-0.3.0.tar
-  docker save --output "$HYPS_OLD_IMAGE" hyps-0.3.0
+  ETCD=yes build_image hyps-0.7.0 prebuilt "$programs"
+  export HYPS_OLD_IMAGE=$work/hyps-0.7.0.tar
+  docker save --output "$HYPS_OLD_IMAGE" hyps-0.7.0
   break
 done
 stop_engine

@@ -71,11 +71,9 @@ build_image() {
     build_failed "$log"
   mkdir -p "$work/programs"
   local program
-  for program in hyps hyps-gateway hyps-hub hyps-manager hyps-voter hyps-worker; do
+  for program in hyps hyps-broker.so hyps-gateway hyps-hub hyps-manager hyps-voter hyps-worker; do
     strip -o "$work/programs/$program" "$programs/$program"
   done
-  # Releases before 0.7.0 have no plugin for the broker.
-  [[ ! -e $programs/hyps-broker.so ]] || strip -o "$work/programs/hyps-broker.so" "$programs/hyps-broker.so"
   "${build[@]}" -f "$root/docker/Dockerfile.prebuilt" --build-arg "RUNTIME=$name-runtime" -t "$name" \
     "$work/programs" >"$log" 2>&1 || build_failed "$log"
 }

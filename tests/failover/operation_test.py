@@ -295,7 +295,7 @@ class Operation(unittest.TestCase):
             wait_until(lambda: not (first.disk / "hub/control").exists(), "a single hub")
             wait_until(lambda: not floating_address_holders(site), "no holder")
 
-    def test_released_stores_convert_and_old_workers_use_the_floating_address(self):
+    def test_released_stores_convert_and_a_worker_follows_the_floating_address(self):
         if not releases():
             self.skipTest(NO_RELEASES)
         for release in releases() if os.environ.get("HYPS_LONG") else releases()[:1]:
@@ -306,12 +306,12 @@ class Operation(unittest.TestCase):
                 before = {what: listed(site, what) for what in ("jobs", "models")}
                 site.heal()
                 start_keepalived(site)
-                old = self.start_elsewhere(site, release.bin / "hyps-worker", "id=old", "zone=safe",
-                                           f"broker_host={FLOATING}")
-                wait_until(lambda: is_online(site, "old"), "the old worker")
+                worker = self.start_elsewhere(site, BIN / "hyps-worker", "id=far", "zone=safe",
+                                              f"broker_host={FLOATING}")
+                wait_until(lambda: is_online(site, "far"), "the worker")
                 first.unplug()
                 first.wipe()
-                wait_until(lambda: is_online(site, "old") and
+                wait_until(lambda: is_online(site, "far") and
                            site.status()["control"]["leader"] != "c1", "the worker to follow")
                 self.assertEqual([model["name"] for model in listed(site, "models")],
                                  [model["name"] for model in before["models"]])
@@ -325,7 +325,7 @@ class Operation(unittest.TestCase):
                                                if job["state"] == "done"}, "the accepted jobs")
                 self.assertIn(" star ", site.hyps("infer", "--model", "shapes", STAR,
                                                   broker=f"{FLOATING}:1883").stdout)
-                old.kill()
+                worker.kill()
 
 
 if __name__ == "__main__":

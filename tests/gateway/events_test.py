@@ -15,9 +15,7 @@ from installation import ROOT, Installation, eventually, jpeg
 from sources import start_webcam
 
 sys.path.insert(0, str(ROOT / "deploy/clients/python"))
-sys.path.insert(0, str(ROOT / "tests/material"))
 import hyps  # noqa: E402
-from releases import NO_RELEASES, releases  # noqa: E402
 
 
 class Events(unittest.TestCase):
@@ -123,26 +121,6 @@ class Events(unittest.TestCase):
         self.assertEqual(self.history(), stored)
         with hyps.Cluster(f"127.0.0.1:{self.site.port}") as cluster:
             self.assertEqual(cluster.events(timeout=60), stored)
-
-    def test_events_wait_for_a_hub_that_can_store_them(self):
-        old = [release for release in releases() if release.version[:2] == (0, 3)]
-        if not old:
-            self.skipTest(NO_RELEASES)
-        site = self.site
-        site.broker("broker", site.port)
-        site.service("hub", folder=old[0].bin, metrics_port=0)
-        site.service("manager")
-        site.service("worker", zone="safe", memory="64M", threads=1)
-        site.service("gateway", http_port=0)
-        site.hyps("deploy", ROOT / "models/shapes.onnx")
-        webcam = start_webcam(site)
-        webcam.image = (ROOT / "models/images/star.jpg").read_bytes()
-        events = site.subscribe("hyps/camera/door/events")
-        site.hyps("camera", "add", "door", webcam.url + "/stream")
-        entered = events.next()
-        site.kill("hub")
-        site.service("hub", metrics_port=0)
-        self.assertEqual([event["id"] for event in eventually(self.history)], [entered["id"]])
 
     def test_an_earlier_access_list_is_reported_until_it_is_upgraded(self):
         site = self.site

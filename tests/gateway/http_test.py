@@ -8,7 +8,6 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -20,9 +19,6 @@ from onnx import helper
 
 from installation import NAMES, ROOT, Installation, eventually, jpeg, save_model
 from sources import start_webcam
-
-sys.path.insert(0, str(ROOT / "tests/material"))
-from releases import NO_RELEASES, releases  # noqa: E402
 
 INFER = "/v1/models/det/infer"
 DETECT = "/v1/vision/detection"
@@ -326,23 +322,3 @@ class Http(unittest.TestCase):
         is_connected = client.is_connected()
         client.disconnect()
         return is_connected
-
-    def test_stays_up_beside_an_older_hub(self):
-        if not releases():
-            self.skipTest(NO_RELEASES)
-        site = self.site
-        site.environment["HYPS_METRICS_PORT"] = "0"
-        site.broker("broker", site.port)
-        site.service("gateway", http_port=site.http_port)
-        for release in releases():
-            site.service("hub", folder=release.bin, data_folder=release.folder.name)
-            if release.version >= (0, 3):  # Hubs serve gateways since then.
-                site.hyps("camera", "list")
-                eventually(lambda: site.call(INFER, jpeg())[0] == 404)  # No model is deployed.
-            else:
-                self.assertIn("upgrade the hub", site.hyps("camera", "list", code=4))
-                eventually(lambda: "upgrade the hub" in site.call(INFER, jpeg())[1]["error"])
-            self.assertEqual(site.json("get", "status")["dropped_frames"], 0)
-            site.kill("hub")
-        site.service("hub")
-        eventually(lambda: site.call("/v2/health/ready")[0] == 200)

@@ -72,8 +72,9 @@ def is_running(pid):
 
 
 class Installation(contextlib.ExitStack):
-    def __init__(self):
+    def __init__(self, programs=BIN):
         super().__init__()
+        self.programs = programs
         self.home = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="hyps-gateway")))
         self.port, self.http_port, self.websocket_port = free_port(), free_port(), free_port()
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(self.home),
@@ -109,13 +110,13 @@ class Installation(contextlib.ExitStack):
         self.spawn(name, "/usr/sbin/mosquitto", "-c", f"{name}.conf")
         eventually(lambda: socket.create_connection(("127.0.0.1", port)).close() is None)
 
-    def service(self, kind, name=None, folder=BIN, prefix=(), **settings):
+    def service(self, kind, name=None, prefix=(), **settings):
         name = name or kind
         if self.tls:
             settings.update(broker_certificate=f"certs/{name}/{name}.crt",
                             broker_sealing="required")
         settings.update(id=name, broker_port=self.port)
-        self.spawn(name, *prefix, folder / f"hyps-{kind}",
+        self.spawn(name, *prefix, self.programs / f"hyps-{kind}",
                    *(word for item in settings.items() for word in ("--set", "%s=%s" % item)))
 
     def start(self, broker="", hub=None, memory="64M", **gateway):
@@ -139,7 +140,7 @@ class Installation(contextlib.ExitStack):
 
     def hyps(self, *words, code=0, **environment):
         """Returns standard output, followed by standard error if the command is to fail."""
-        done = subprocess.run([BIN / "hyps", *words], env=self.environment | environment,
+        done = subprocess.run([self.programs / "hyps", *words], env=self.environment | environment,
                               cwd=self.home, capture_output=True, text=True, timeout=180)
         assert done.returncode == code, done
         return done.stdout + (done.stderr if code else "")

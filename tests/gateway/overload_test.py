@@ -2,17 +2,13 @@
 import os
 import signal
 import subprocess
-import sys
 import threading
 import time
 import unittest
 from pathlib import Path
 
-from installation import BIN, ROOT, Installation, children_of, eventually, jpeg
-from sources import make_frames, start_rtsp, start_tcp, start_webcam
-
-sys.path.insert(0, str(ROOT / "tests/material"))
-from releases import NO_RELEASES, releases  # noqa: E402
+from installation import Installation, children_of, eventually, jpeg
+from sources import start_rtsp, start_webcam
 
 
 def niceness_of(pid):
@@ -103,40 +99,3 @@ class Overload(unittest.TestCase):
         times = [self.results.next()["time_s"] for _ in range(4)]
         self.assertEqual({round(b - a, 1) % 1 for a, b in zip(times, times[1:])}, {0})
         eventually(lambda: self.frames()["limited_by"] == "decoding")
-
-    def test_works_with_older_gateways_and_hubs(self):
-        with_gateways = releases(since=(0, 3))
-        if not with_gateways:
-            self.skipTest(NO_RELEASES)
-        site = self.site
-        raw_url = start_tcp(site, make_frames(10))
-        beats = site.subscribe("hyps/gateway/old/beat")
-        url = start_webcam(site).url + "/stream"
-        for release in with_gateways:
-            site.service("gateway", "old", folder=release.bin, http_port=0)
-            beats.until(id="old")  # Until then, the other gateway reports it as offline.
-            added = self.add(url, "--on", "old")
-            self.results.until(detections="Person")
-            if release.version < (0, 4):
-                self.assertIn("older than 0.4.0", added)
-                self.assertIn("upgrade old", site.hyps("camera", "add", "pi", raw_url, code=4))
-            else:
-                self.assertNotIn("older than 0.4.0", added)
-                raw_results = site.subscribe("hyps/camera/pi/result")
-                site.hyps("camera", "add", "pi", raw_url, "--on", "old")
-                raw_results.until(detections="Person")
-                site.hyps("camera", "remove", "pi")
-            self.add(url)
-            for name in "abc":
-                site.hyps("camera", "add", name, url)
-            for gateway in "gateway", "old":
-                eventually(lambda: len(children_of(site.processes[gateway].pid)) == 2)
-            site.kill("old")
-
-            for hub in release.bin, BIN:
-                site.kill("hub")
-                site.service("hub", folder=hub, metrics_port=0)
-                self.state.until(state="online", runs_on="gateway")
-                done = site.json("get", "status")["jobs_done"]
-                eventually(lambda: site.json("get", "status")["jobs_done"] > done + 3)
-                self.results.until(detections="Person")

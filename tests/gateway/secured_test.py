@@ -9,18 +9,13 @@ import subprocess
 import unittest
 
 from everyday_test import Receiver
-from installation import BIN, ROOT, Installation, eventually, free_port, jpeg
+from installation import BIN, Installation, eventually, free_port, jpeg
 from secured import SecuredInstallation
 from servers import FrigateServer
 from sources import serve, start_webcam
 from zmq_test import FOUND, Frigate
 
 RESUME = {"name": "w1"}
-
-
-def released(commit):
-    return [*ROOT.glob(f"../*/released/{commit}/bin/hyps"),
-            *ROOT.glob(f"build/material/released/{commit}/bin/hyps")]
 
 
 class Secured(unittest.TestCase):
@@ -156,16 +151,18 @@ class Secured(unittest.TestCase):
         site.hyps(*add)
         eventually(lambda: site.json("infer", "in.jpg")[0].get("accelerators") == ["coral"])
 
-    def use_authority_of(self, commit, *commands):
+    def make_authority_earlier(self, **changes):
+        """Removes what releases after 0.5.0 added, and then changes the named identities."""
         site = self.site
-        (site.certs / "mosquitto.conf").rename(site.home / "kept.conf")
-        site.certs.rename(site.home / "unused")
-        for words in (["init"], *(["issue", name, "--as", "worker"] for name in ("w1", "w2")),
-                      *commands):
-            subprocess.run([released(commit)[0], "certs", *words, "--folder", site.certs],
-                           check=True, capture_output=True)
-        (site.home / "kept.conf").rename(site.certs / "mosquitto.conf")
-        site.tls = site.context_of("nobody")
+        file = site.certs / "identities.json"
+        stored = json.loads(file.read_text())
+        stored["identities"]["hub"]["connections"].remove("inputs")
+        (site.certs / "hub/hub-inputs.crt").unlink()
+        for name, identity in stored["identities"].items():
+            identity.pop("aliases", None)
+            identity.update(changes.get(name, {}))
+        file.write_text(json.dumps(stored))
+        site.issue("w1", "worker")  # This writes the access list again.
 
     def test_the_names_of_further_certificates_are_free_and_give_no_rights(self):
         site, names = self.site, ["gateway-operator", "gateway-guest", "hub-inputs"]
@@ -179,9 +176,10 @@ class Secured(unittest.TestCase):
         session = site.log_in(site.add_login("alice", "operator"))
         self.expect(200, "", site.act("undrain", session, RESUME))
 
-    @unittest.skipUnless(released("dc56b22"), "release 0.5.0 is not beside the checkout")
     def test_they_are_also_free_beside_the_login_certificates_of_0_5_0(self):
-        self.use_authority_of("dc56b22")
+        self.make_authority_earlier()
+        self.site.issue("gateway", "gateway")  # Its certificates get the names that 0.5.0 gave.
+        self.assertIn("\nuser gateway-operator\n", (self.site.certs / "acl").read_text())
         self.test_the_names_of_further_certificates_are_free_and_give_no_rights()
 
     def test_ciphers_suit_a_pi_4_and_a_new_certificate_is_served(self):
@@ -226,10 +224,13 @@ class Secured(unittest.TestCase):
         site.service("hub", metrics_port=0, data_folder=backup)
         eventually(lambda: "login alice, login bob" in site.hyps("get", "status"))
 
-    @unittest.skipUnless(released("f8c73f3"), "release 0.4.0 is not beside the checkout")
     def test_an_earlier_authority_gets_logins_by_an_upgrade(self):
         site = self.site
-        self.use_authority_of("f8c73f3", ["issue", "neighbour", "--as", "guest", "--model", "det"])
+        site.issue("neighbour", "guest")
+        # In 0.4.0, a gateway had no certificates for logins, and a guest could be given a model.
+        self.make_authority_earlier(gateway={"connections": []}, neighbour={"models": ["det"]})
+        for file in site.certs.glob("gateway/gateway-*"):
+            file.unlink()
         site.start()
         alice = site.add_login("alice", "operator")
         self.expect(502, "hyps certs upgrade", site.act("log-in", alice))

@@ -1,10 +1,10 @@
-"""The programs in HYPS_BIN open the stores of earlier releases, and work with their programs."""
+"""The programs in HYPS_BIN open the stores of earlier releases."""
 import contextlib
 import json
 import unittest
 
 from releases import LISTED, releases
-from stores import IMAGES, SHAPES, Cluster
+from stores import IMAGES, Cluster
 from installation import BIN, eventually
 
 
@@ -18,8 +18,8 @@ class Compatibility(unittest.TestCase):
         with self.subTest(str(release)), Cluster(BIN, **options) as cluster:
             yield cluster
 
-    def assert_classifies(self, cluster, model, programs=BIN):
-        printed = cluster.hyps("infer", "--model", model, *IMAGES.values(), programs=programs)
+    def assert_classifies(self, cluster, model):
+        printed = cluster.hyps("infer", "--model", model, *IMAGES.values())
         for name in IMAGES:
             self.assertRegex(printed, rf"{name}\.jpg +{name} ")
 
@@ -71,19 +71,3 @@ class Compatibility(unittest.TestCase):
                 self.assertLessEqual(with_picture, {one.stem for one in cluster.home.glob("*.jpg")})
                 [camera] = cluster.json("camera", "list")
                 self.assertIn("gate", str(camera["lines"]))
-
-    def test_an_old_command_line_and_an_old_worker_work_with_new_services(self):
-        for release in releases():
-            with self.cluster(release) as cluster:
-                cluster.start(w3=release.bin)
-                cluster.hyps("deploy", SHAPES, "--replicas", "3", programs=release.bin)
-                self.assert_classifies(cluster, "shapes", release.bin)
-                eventually(lambda: any(one["worker"] == "w3" and one["agreements"]
-                                       for one in cluster.json("get", "votes")["workers"]))
-
-    def test_new_workers_work_with_an_old_hub_manager_and_voter(self):
-        for release in releases():
-            with self.cluster(release) as cluster:
-                cluster.start(hub=release.bin, manager=release.bin, voter=release.bin)
-                cluster.hyps("deploy", SHAPES, "--replicas", "3")
-                self.assert_classifies(cluster, "shapes")

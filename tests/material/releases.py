@@ -1,4 +1,4 @@
-"""Finds the earlier releases of hyps, and asks each for its version."""
+"""Finds the recorded stores and the programs of earlier releases."""
 import subprocess
 from pathlib import Path
 from typing import NamedTuple
@@ -28,7 +28,11 @@ def release_in(folder):
 
 
 def releases(since=()):
-    """Lists those beside the checkout, or else those that were built here, oldest first."""
-    programs = list(ROOT.parent.glob("*/released/*/bin/hyps")) or BUILT.glob("*/bin/hyps")
-    found = sorted(release_in(program.parents[1]) for program in programs)
-    return [release for release in found if release.version >= since]
+    """Lists those beside the checkout, or else those that were built here, oldest first.
+
+    Each has its recorded stores. Only the latest is sure to have its programs.
+    """
+    folder = next(ROOT.parent.glob("*/released"), BUILT)
+    listed = (Release(tuple(map(int, version.split("."))), folder / commit)
+              for version, commit in LISTED.items())
+    return [release for release in listed if release.folder.is_dir() and release.version >= since]

@@ -15,11 +15,8 @@ WORKERS = "w1", "w2", "w3"
 
 
 class Cluster(Installation):
-    """Runs the programs in one folder, except the services for which `start` is given another."""
-
     def __init__(self, programs, encrypted=False):
-        super().__init__()
-        self.programs = programs
+        super().__init__(programs)
         self.environment |= {"HYPS_METRICS_PORT": "0", "HYPS_STORE_EVENT_PICTURES": "true"}
         if encrypted:
             key = self.home / "key"
@@ -27,19 +24,18 @@ class Cluster(Installation):
             key.write_bytes(bytes(range(32)))
             self.environment["HYPS_STORE_KEY_FILE"] = str(key)
 
-    def start(self, **others):
+    def start(self):
         self.broker("broker", self.port)
-        self.service("hub", folder=others.get("hub", self.programs), data_folder=self.home / "hub")
+        self.service("hub", data_folder=self.home / "hub")
         for kind in "manager", "voter":
-            self.service(kind, folder=others.get(kind, self.programs))
+            self.service(kind)
         for name in WORKERS:
-            self.service("worker", name, others.get(name, self.programs), zone="safe",
-                         memory="64M", threads=1)
+            self.service("worker", name, zone="safe", memory="64M", threads=1)
         eventually(lambda: self.online_workers() == set(WORKERS))
         return self
 
-    def hyps(self, *words, programs=None, check=True):
-        done = subprocess.run([(programs or self.programs) / "hyps", *words], env=self.environment,
+    def hyps(self, *words, check=True):
+        done = subprocess.run([self.programs / "hyps", *words], env=self.environment,
                               cwd=self.home, capture_output=True, text=True, timeout=180)
         assert done.returncode == 0 or not check, done
         return done.stdout
@@ -79,7 +75,7 @@ def record_jobs(cluster):
 
 def record_events(cluster):
     """Leaves a camera with a line, and its events with their thumbnails."""
-    cluster.service("gateway", folder=cluster.programs, http_port=0)
+    cluster.service("gateway", http_port=0)
     cluster.hyps("deploy", ROOT / "models/traffic.onnx")
     cluster.hyps("camera", "add", "street", ROOT / "models/traffic.mp4", "--model", "traffic",
                  "--line", "gate=0.5,0,0.5,1", "--on", "gateway", "--no-wait")

@@ -12,8 +12,6 @@ hyps deploy shapes.onnx
 expect_right_result
 printf '%s\n' 'connection home' 'address 127.0.0.1:1883' 'local_clientid hyps-home' 'topic hyps/status out' >>/etc/hyps/mosquitto.conf
 
-hyps backup before-upgrade
-
 # This job is accepted before the upgrade and finishes after it.
 systemctl kill --kill-whom=main --signal=STOP hyps-worker
 prints unanswered hyps infer images/heart.jpg --timeout 2
@@ -33,11 +31,3 @@ hyps init
 openssl verify -x509_strict -verify_hostname "$(hostname --short).local" -CAfile /etc/hyps/certs/{ca,broker/broker}.crt
 expect_secure '*:32168'
 expect_https
-
-# A downgrade must not open the broker either. The old hub cannot open the upgraded store.
-systemctl stop hyps-hub
-mv /var/lib/hyps/hub /var/lib/hyps/hub-upgraded
-cp -a /var/lib/hyps/hub-upgraded/backups/before-upgrade /var/lib/hyps/hub
-dpkg --install /root/old.deb </dev/null
-systemctl start hyps-hub
-expect_secure

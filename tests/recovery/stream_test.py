@@ -1,14 +1,10 @@
 """A stream through a model that no worker can hold, deployed with default options."""
 import collections
-import subprocess
 import sys
 import unittest
 
 import numpy as np
-from sites import ROOT, STAR, Installation, eventually, start, status
-
-sys.path.append(str(ROOT / "tests/material"))
-from releases import releases  # noqa: E402
+from sites import STAR, Installation, eventually, start, status
 
 IN_FLIGHT = 20
 # With a smaller network, a busy hub can limit the stream. Copies then gain nothing, so the manager
@@ -79,18 +75,6 @@ class Stream(unittest.TestCase):
         site.restart("hub")
         self.receive(IN_FLIGHT)
         self.assertNotIn("damaged", site.log("hub"))
-        self.check_older_release()
-
-    def check_older_release(self):
-        """Its client reads the plan, and its hub refuses the compressed checkpoints."""
-        site = self.site
-        for release in (one for one in releases() if one.version == (0, 5, 0)):
-            self.assertIn(b"v01", subprocess.check_output(
-                [release.bin / "hyps", "describe", "model", "net"], env=site.environment))
-            site.kill("hub")
-            site.service("hub", "old", release.bin, data_folder="store", metrics_port=0)
-            self.assertNotEqual(site.processes["old"].wait(60), 0)
-            self.assertIn("compressed-since-hyps-0.6.0", site.log("old"))
 
     def test_a_voted_model_gets_copies_and_each_image_a_quorum(self):
         self.deploy(5, "256M", "--replicas", "3", network=COMPUTE_BOUND)
