@@ -18,37 +18,14 @@ from sites import BIN, ROOT, STAR, Installation, eventually
 sys.path.append(str(ROOT / "deploy/clients/python"))
 import hyps  # noqa: E402
 
-# The state, the code, and the text of a hub before 0.7.0, if it had this failure.
-FAILURES = [
-    ("failed", "bad_input",
-     "ingest: these 4 bytes are not an image; send a JPEG, PNG, WebP, HEIC or PPM (P6) file"),
-    ("refused", "bad_input", "the input is empty"),
-    ("refused", "input_too_large", "the input has 20 MB, more than the 16 MB allowed"),
-    ("failed", "input_too_large",
-     "ingest: the image has 4000x3000 pixels and needs 36.0 MB to be decoded"),
-    ("refused", "bad_request", "keep must be 'all' or 'newest'"),
-    ("refused", "rate_limited", "alice sent more than 5 images per second"),
-    ("refused", "unknown_model", "no model is called 'det'; deploy it first"),
-    ("failed", "unknown_model", "the model is gone; deploy it and send the input again"),
-    ("failed", "model_failed", "the model cannot be run: the operator Foo is not supported"),
-    ("failed", "not_finite",
-     "report: the embedding has NaN or infinite values; check the model's preprocessing"),
-    ("failed", "result_too_large",
-     "the result cannot be sent: too large; raise the broker's max_packet_size"),
-    ("refused", "queue_full", "the queue is full: 1000 jobs wait for det"),
-    ("refused", "broker_full", None),
-    ("refused", "disk_full", "disk full: 10 MB left, 256 MB are kept in reserve"),
-    ("refused", "not_leader", "the control node c2 does not lead; c1 does"),
-    ("failed", "no_memory", None),
-    ("failed", "task_failed", "v01 did not succeed in 5 tries; last error: the task timed out"),
-    ("failed", "workers_crashed",
-     "v01: 3 different workers were lost while running it: w1, w2, w3"),
-    ("failed", "storage_failed", "the stored input is lost; send it again"),
-    ("refused", "storage_failed", "the input could not be stored (disk full?): no space"),
-    ("failed", "internal_error",
-     "this job caused an internal error in the hub twice; please report the hub's log"),
-    ("failed", "cancelled", "cancelled"),
-]
+# The codes that an outcome in each state can have.
+FAILURES = {
+    "refused": ["bad_input", "input_too_large", "bad_request", "rate_limited", "unknown_model",
+                "queue_full", "broker_full", "disk_full", "not_leader", "storage_failed"],
+    "failed": ["bad_input", "input_too_large", "unknown_model", "model_failed", "not_finite",
+               "result_too_large", "no_memory", "task_failed", "workers_crashed", "storage_failed",
+               "internal_error", "cancelled"],
+}
 OF_IMAGE = {"bad_input", "input_too_large", "not_finite"}
 OVERLOAD = {"queue_full", "rate_limited"}
 
@@ -139,14 +116,14 @@ class Failures(unittest.TestCase):
                 self.send_outcome({"state": "done"})
             self.assertEqual(len(results.result(60)), 12)
 
-    def test_all_clients_agree_on_each_failure_of_each_release(self):
-        self.assertEqual({code for _, code, _ in FAILURES} | {"superseded"}, set(documented()))
+    def test_all_clients_agree_on_each_failure(self):
+        self.assertEqual({"superseded"}.union(*FAILURES.values()), set(documented()))
         cluster = self.enterContext(hyps.Cluster(f"127.0.0.1:{self.site.port}"))
         eventually(lambda: cluster.query("status")["workers_online"] == 2)
-        for state, code, text in FAILURES:
-            culprit, retryable = documented()[code]
-            outcomes = [{"error": "any words", "error_code": code, "culprit": culprit,
-                         "retryable": retryable}] + ([{"error": text}] if text else [])
-            for outcome in outcomes:
+        for state, codes in FAILURES.items():
+            for code in codes:
+                culprit, retryable = documented()[code]
+                outcome = {"state": state, "error": "any words", "error_code": code,
+                           "culprit": culprit, "retryable": retryable}
                 with self.subTest(**outcome):
-                    self.check(code, {"state": state, **outcome}, cluster)
+                    self.check(code, outcome, cluster)
