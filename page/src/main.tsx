@@ -1,7 +1,7 @@
 // The page: looks at the cluster again and again, and shows it.
 import {render} from 'preact';
 
-import type {Channel, Checkpoint, CountedDay, Incident, Job, Minute, Overview, Partition, Picture, Status, WholeJob} from './api';
+import type {Channel, Checkpoint, CountedDay, Incident, Job, Minute, Overview, Partition, Picture, WholeJob} from './api';
 import {checkAccess, endSession, perform, startSession, Unavailable, useGatewayAt} from './gateway';
 import {Hub} from './hub';
 import {currentUser, savedUser, saveUser, type User} from './login';
@@ -77,17 +77,6 @@ async function lookAtRecentJobs() {
   noteSources(jobs);
 }
 
-// A hub before 0.6.0 has the parts only separately.
-async function askForOverview(): Promise<Overview> {
-  try {
-    return await hub.ask<Overview>('overview');
-  } catch (error) {
-    if ((error as Error).cause !== 'invalid') throw error;
-    const parts = ['votes', 'workers', 'models', 'partitions', 'jobs'].map(what => hub.ask<object>(what, {most: 14}));
-    return Object.assign({status: await hub.ask<Status>('status'), incidents: await askForIncidents(), results_per_second: []}, ...await Promise.all(parts));
-  }
-}
-
 const askForIncidents = () => hub.ask<{incidents: Incident[]}>('incidents').then(({incidents}) => incidents, () => state.incidents);
 
 // The overview has only the latest ones.
@@ -98,7 +87,7 @@ async function withOlder(latest: Incident[]): Promise<Incident[]> {
 }
 
 async function lookAtCluster() {
-  const overview = await askForOverview().catch((error: Error) => {
+  const overview = await hub.ask<Overview>('overview').catch((error: Error) => {
     change({isSilent: true});
     throw error;
   });
@@ -188,8 +177,7 @@ async function lookAtVisits() {
   const {pages, ...conditions} = filter;
   const page = await hub.ask<VisitPage>('visits', {...conditions, before: pages.at(-1), most: VISITS_PER_PAGE}).catch((error: Error): VisitPage => {
     if (error.cause === undefined) return state.visitPage;  // The header reports a silent hub.
-    const reason = error.cause === 'invalid' ? 'it runs a release before 0.5.0; upgrade it' : error.message;
-    return {visits: [], more: false, problem: `The hub cannot list visits: ${reason}.`};
+    return {visits: [], more: false, problem: `The hub cannot list visits: ${error.message}.`};
   });
   const address = location.hash;
   const number = Number(address.match(/^#visit\/(\d+)$/)?.[1]);

@@ -14,8 +14,7 @@ export function axisLimit(value: number): number {
 }
 
 export function Throughput({state: {minutes, resultsPerSecond, incidents}, cluster: {status}}: {state: State; cluster: Cluster}) {
-  const [wantsHour, setWantsHour] = useState(false);
-  const isHour = wantsHour || resultsPerSecond.length === 0;  // A hub before 0.6.0 counts only minutes.
+  const [isHour, setIsHour] = useState(false);
   const counts = isHour ? Array.from({length: MINUTES}, (_, i) => minutes.find(({minutes_ago}) => minutes_ago === MINUTES - 1 - i)?.done ?? 0) : resultsPerSecond;
   const spanMinutes = isHour ? MINUTES : counts.length / 60;
   const limit = axisLimit(Math.max(2, ...counts));
@@ -29,7 +28,7 @@ export function Throughput({state: {minutes, resultsPerSecond, incidents}, clust
       <figure class="chart">
         <figcaption>
           Results per {isHour ? 'minute' : 'second'}{' '}
-          {resultsPerSecond.length > 0 && <button class="link" onClick={() => setWantsHour(!isHour)}>Show {isHour ? 'two minutes' : 'the last hour'}</button>}
+          <button class="link" onClick={() => setIsHour(!isHour)}>Show {isHour ? 'two minutes' : 'the last hour'}</button>
         </figcaption>
         <p class="axis vertical">{[limit, limit / 2, 0].map(tick => <span key={tick}>{tick}</span>)}</p>
         <div class="plot">

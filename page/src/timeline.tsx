@@ -55,7 +55,6 @@ function Timeline({job}: {job: WholeJob}) {
         <span>◆ The hub has stored this partition’s output, so it need not run again.</span>
         {resumptions.length > 0 && <span>┊ The job resumed here.</span>}
       </p>
-      {!job.spans && job.stored > 0 && <p class="warning">Timelines need a hub of 0.6.0; use <code>hyps describe job</code>.</p>}
       {job.waits_for.length > 0 && <p class="warning">Waiting for {job.waits_for.join('; ')}</p>}
     </div>
   );

@@ -1133,8 +1133,7 @@
     return Math.ceil(value / step) * step;
   }
   function Throughput({ state: { minutes, resultsPerSecond, incidents }, cluster: { status } }) {
-    const [wantsHour, setWantsHour] = s2(false);
-    const isHour = wantsHour || resultsPerSecond.length === 0;
+    const [isHour, setIsHour] = s2(false);
     const counts = isHour ? Array.from({ length: MINUTES }, (_3, i3) => minutes.find(({ minutes_ago }) => minutes_ago === MINUTES - 1 - i3)?.done ?? 0) : resultsPerSecond;
     const spanMinutes = isHour ? MINUTES : counts.length / 60;
     const limit = axisLimit(Math.max(2, ...counts));
@@ -1149,7 +1148,7 @@
           "Results per ",
           isHour ? "minute" : "second",
           " ",
-          resultsPerSecond.length > 0 && /* @__PURE__ */ a3("button", { class: "link", onClick: () => setWantsHour(!isHour), children: [
+          /* @__PURE__ */ a3("button", { class: "link", onClick: () => setIsHour(!isHour), children: [
             "Show ",
             isHour ? "two minutes" : "the last hour"
           ] })
@@ -2074,11 +2073,6 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         /* @__PURE__ */ a3("span", { children: "◆ The hub has stored this partition’s output, so it need not run again." }),
         resumptions.length > 0 && /* @__PURE__ */ a3("span", { children: "┊ The job resumed here." })
       ] }),
-      !job.spans && job.stored > 0 && /* @__PURE__ */ a3("p", { class: "warning", children: [
-        "Timelines need a hub of 0.6.0; use ",
-        /* @__PURE__ */ a3("code", { children: "hyps describe job" }),
-        "."
-      ] }),
       job.waits_for.length > 0 && /* @__PURE__ */ a3("p", { class: "warning", children: [
         "Waiting for ",
         job.waits_for.join("; ")
@@ -2520,15 +2514,6 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     change({ recent: jobs });
     noteSources(jobs);
   }
-  async function askForOverview() {
-    try {
-      return await hub.ask("overview");
-    } catch (error) {
-      if (error.cause !== "invalid") throw error;
-      const parts = ["votes", "workers", "models", "partitions", "jobs"].map((what) => hub.ask(what, { most: 14 }));
-      return Object.assign({ status: await hub.ask("status"), incidents: await askForIncidents(), results_per_second: [] }, ...await Promise.all(parts));
-    }
-  }
   var askForIncidents = () => hub.ask("incidents").then(({ incidents }) => incidents, () => state.incidents);
   async function withOlder(latest) {
     const oldest = latest.at(-1);
@@ -2536,7 +2521,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MAX_INCIDENTS);
   }
   async function lookAtCluster() {
-    const overview = await askForOverview().catch((error) => {
+    const overview = await hub.ask("overview").catch((error) => {
       change({ isSilent: true });
       throw error;
     });
@@ -2616,8 +2601,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const { pages, ...conditions } = filter;
     const page = await hub.ask("visits", { ...conditions, before: pages.at(-1), most: VISITS_PER_PAGE }).catch((error) => {
       if (error.cause === void 0) return state.visitPage;
-      const reason = error.cause === "invalid" ? "it runs a release before 0.5.0; upgrade it" : error.message;
-      return { visits: [], more: false, problem: `The hub cannot list visits: ${reason}.` };
+      return { visits: [], more: false, problem: `The hub cannot list visits: ${error.message}.` };
     });
     const address = location.hash;
     const number = Number(address.match(/^#visit\/(\d+)$/)?.[1]);
