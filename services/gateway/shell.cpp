@@ -19,7 +19,7 @@ namespace {
 
 constexpr Milliseconds kUpdatePeriod{1000};
 constexpr Milliseconds kWakePeriod{250};
-constexpr Milliseconds kRecordsPeriod{10'000};  // For a hub that reports changes.
+constexpr Milliseconds kRecordsPeriod{10'000};  // The hub also reports changes.
 
 class Shell {
  public:
@@ -116,8 +116,7 @@ class Shell {
     const bool is_watching = !known.revision.empty();
     records_ = fetch_records(client_, Milliseconds(3000), std::move(known));
     api_.set_records(records_);
-    records_due_ =
-        is_watching && records_ && records_->hub_takes_offers ? now + kRecordsPeriod : now;
+    records_due_ = is_watching && records_ ? now + kRecordsPeriod : now;
   }
 
   void publish_status(const char* status) {

@@ -55,27 +55,15 @@ Status check_labels(client::Client& client, const std::string& name, const track
 }
 
 Status CameraAdmin::choose_gateway(Camera& camera) const {
-  const bool needs_pin = video::is_local(camera.url) && camera.gateway.empty();
-  const bool is_socket = *video::kind_of(camera.url) == video::Kind::socket;
-  const bool is_mqtt = camera.url == video::kMqttAddress;
-  if (!needs_pin && !is_socket && !is_mqtt) return {};
+  if (!video::is_local(camera.url) || !camera.gateway.empty()) return {};
   HYPS_TRY(const auto listener, connect({"hyps/gateway/+/beat"}));
   std::set<std::string> ids;
   const Milliseconds start = runtime::now().steady;
   while (runtime::now().steady - start < Milliseconds(ids.empty() ? 5000 : 2500)) {
     const auto message = listener->next_message(Milliseconds(100));
     const auto beat = parse_json_or_discard(message ? message->payload.text() : "");
-    const std::string id = text_in(beat, "id");
-    if (id.empty()) continue;
-    ids.insert(id);
-    // It would ignore the camera, and disagree with the others about who reads which.
-    if (is_mqtt && !beat.contains("stills"))
-      return invalid("mqtt needs 0.6.0 on every gateway; upgrade " + printable(id));
-    if (is_socket && !beat.contains("cameras")) {
-      return invalid("tcp:// and udp:// need 0.4.0 on every gateway; upgrade " + printable(id));
-    }
+    if (const std::string id = text_in(beat, "id"); !id.empty()) ids.insert(id);
   }
-  if (!needs_pin) return {};
   if (ids.size() != 1) {
     return invalid(fmt::format(
         "use --on to name the gateway that has this file, device or port; online are [{}]",
@@ -95,7 +83,6 @@ Result<CameraAdmin::Report> CameraAdmin::add(const std::string& name,
   Camera camera = new_camera(name);
   HYPS_CHECK(fill(camera, texts));
   HYPS_CHECK(check(camera));
-  // This also fails with an earlier hub, which would not reply to PutRecord.
   HYPS_TRY(const Records records, fetch_records(client));
   HYPS_TRY(camera.model, choose_model(client, camera.model));
   HYPS_CHECK(check_labels(client, camera.model, camera, camera.notifications.labels));
@@ -170,13 +157,10 @@ Result<CameraAdmin::Report> CameraAdmin::remove(const std::string& name) const {
 
 Result<CameraAdmin::Report> CameraAdmin::forget(const std::string& name,
                                                 const std::string& visit) const {
-  const auto reply = client.request(
-      protocol::Query{0, protocol::kDeleteVisits, visit.empty() ? name : name + "/" + visit});
-  if (!reply)
-    return reply.error().kind == ErrorKind::invalid
-               ? invalid("the hub cannot delete visits; upgrade it to 0.6.0")
-               : reply.error();
-  const auto count = reply->value("deleted", std::size_t{0});
+  const std::string target = visit.empty() ? name : name + "/" + visit;
+  HYPS_TRY(const auto done,
+           reply::command(client, protocol::Query{0, protocol::kDeleteVisits, target}));
+  const std::size_t count = done.deleted;
   if (count == 0 && !visit.empty())
     return Error{ErrorKind::not_found, name + " has no visit " + visit};
   if (count == 0) HYPS_CHECK(find(name));

@@ -26,7 +26,7 @@ struct CameraAdmin {
   // Deletes one visit, or all if `visit` is empty. The camera may have been removed.
   [[nodiscard]] Result<Report> forget(const std::string& name, const std::string& visit) const;
 
-  // Pins a source that exists on one machine only, and checks that the gateways know its kind.
+  // Pins a source that exists on one machine only.
   Status choose_gateway(Camera& camera) const;
 };
 

@@ -32,7 +32,7 @@ class Catalog {
 
  private:
   struct Entry {
-    std::string revision;  // It identifies the files in the list of models, since 0.4.0.
+    std::string revision;  // It identifies the files in the list of models.
     std::shared_ptr<const DeployedModel> model;
     Status availability;
     Milliseconds fetched_at{0};

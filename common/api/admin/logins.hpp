@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,8 +35,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Session, login, salt, started_unix_ms)
 struct Logins {
   std::map<std::string, Login> people;      // By name.
   std::map<std::string, Session> sessions;  // By the hash of the token.
-  // The hub's Unix time minus this machine's steady time. A hub before 0.6.0 does not say.
-  std::optional<std::int64_t> hub_clock_offset_ms = {};
+  std::int64_t hub_clock_offset_ms = 0;     // The hub's Unix time minus this machine's steady time.
 
   // Forgets the logins of other authorities.
   void keep_only(const std::string& authority);

@@ -1,7 +1,6 @@
 // What operators have stored in the hub.
 #pragma once
 
-#include <optional>
 #include <set>
 
 #include "common/api/admin/api_key.hpp"
@@ -26,17 +25,12 @@ struct Records {
   std::string default_detector;
   home_assistant::Settings sensors;
   std::vector<std::string> unreadable;  // The keys of records that were skipped.
-  // A hub before 0.4.0 leaves these empty.
   std::string revision;
   std::string hub_machine;
-  bool hub_takes_patches = false;
-  bool hub_takes_offers = false;
-  bool hub_keeps_events = false;
   bool hub_keeps_event_pictures = false;
   std::int64_t max_image_bytes = 0;
   std::uint64_t home_assistant_births = 0;  // On a custom topic.
-  std::optional<std::set<std::string>>
-      own_cameras;  // That this hub's store has or had, since 0.6.0.
+  std::set<std::string> own_cameras;        // Those that this hub's store has or had.
 };
 
 // Returns `known` if nothing has changed.
@@ -45,7 +39,6 @@ Result<Records> fetch_records(client::Client& client, Milliseconds timeout = Mil
 
 // An empty value removes the record.
 Status put_record(client::Client& client, const std::string& key, const std::string& value);
-// With a hub before 0.6.0, the client applies it, so a simultaneous change can be lost.
 Status patch_record(client::Client& client, const Patch& patch);
 
 }  // namespace hyps

@@ -65,8 +65,7 @@ void to_json(Json& json, const T& value) {
       });
 }
 
-// A missing key leaves the default, because an earlier release may not have it. A struct can derive
-// such members from the others in its upgrade().
+// A missing key leaves the default.
 template <Described T>
 void from_json(const Json& json, T& value) {
   const auto& object = json.get_ref<const Json::object_t&>();
@@ -78,7 +77,6 @@ void from_json(const Json& json, T& value) {
       (presence == kMerged ? json : object.at(key)).get_to(member);
     }
   });
-  if constexpr (requires { value.upgrade(); }) value.upgrade();
 }
 
 // Reads the whole reply, or the value of one key. Errors: corrupt.
@@ -86,8 +84,7 @@ template <typename T>
 Result<T> read(const Json& json, const char* key = nullptr) try {
   return (key == nullptr ? json : json.at(key)).get<T>();
 } catch (const Json::exception& error) {
-  return Error{ErrorKind::corrupt,
-               std::string("a reply is malformed; check the hub's version: ") + error.what()};
+  return Error{ErrorKind::corrupt, std::string("a reply is malformed: ") + error.what()};
 }
 
 inline constexpr Milliseconds kTimeout{10'000};

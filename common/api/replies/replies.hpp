@@ -39,7 +39,6 @@ struct Worker {
   Reputation reputation{};
   std::vector<Problem> problems{};
   std::uint64_t weight_faults = 0;
-  void upgrade();
   [[nodiscard]] bool can(const char* what) const {
     return std::ranges::count(capabilities, what) > 0;
   }
@@ -167,7 +166,7 @@ struct Outcome {
   std::string error{};
   std::int64_t recoveries = 0;
   std::optional<std::int64_t> latency_ms{};
-  protocol::FailureCode error_code{};  // It is none for a code of a later release.
+  protocol::FailureCode error_code{};
   protocol::Culprit culprit{};
   std::optional<bool> retryable{};
 
@@ -175,7 +174,6 @@ struct Outcome {
   // Whether the failure concerns only this image, and would happen again.
   [[nodiscard]] bool is_failure_of_image() const;
   void set_code(protocol::FailureCode code);
-  void upgrade();
   HYPS_KEYS(job, model, state, error, recoveries, latency_ms, kIfSet, error_code, culprit,
             retryable)
 };
@@ -204,6 +202,13 @@ struct Output {
   HYPS_KEYS(name, type, digest, shape, kIfSet, values)
 };
 
+// The keys of a result that say what the network itself has returned, and where it ran.
+struct RawResult {
+  std::vector<Output> outputs{};
+  Texts accelerators{};  // They return no outputs.
+  HYPS_KEYS(outputs, kIfSet, accelerators)
+};
+
 struct JobEvent {
   protocol::EventKind event{};
   std::string id{}, job{}, model{}, partition{}, worker{}, detail{}, durability{};
@@ -212,7 +217,6 @@ struct JobEvent {
   std::optional<std::int64_t> sent_at_ms{}, computed_at_ms{};
   Texts agree{}, differ{};
   std::string taken_from{};
-  void upgrade();
   HYPS_KEYS(event, id, job, model, n, ms, unix_ms, kIfSet, partition, worker, detail, durability,
             compute_ms, load_ms, sent_at_ms, computed_at_ms, agree, differ, taken_from)
 };
@@ -308,6 +312,37 @@ struct Counts {
   HYPS_KEYS(days, more)
 };
 
+// The most recently stored event comes first. read_events() reads what they say.
+struct EventPage {
+  static constexpr const char* kQuery = "events";
+  std::vector<Json> events{};
+  bool more = false;
+  HYPS_KEYS(events, more)
+};
+
+// What the hub adds to each of them.
+struct StoredEvent {
+  std::uint64_t sequence = 0;
+  HYPS_KEYS(sequence)
+};
+
+struct EventPicture {
+  std::string jpeg{};  // Base64.
+  HYPS_KEYS(jpeg)
+};
+
+// The reply to a command. Each command sets only its own member.
+struct Confirmation {
+  std::size_t cancelled = 0, deleted = 0;  // Jobs, and visits.
+  std::string folder{};                    // Of a backup.
+  HYPS_KEYS(cancelled, deleted, folder)
+};
+
+Result<Confirmation> command(auto& client, const auto& message) {
+  HYPS_TRY(const Json json, client.request(message));
+  return read<Confirmation>(json);
+}
+
 // The counts are since the camera's reader started.
 struct Rechecks {
   std::uint64_t confirmed = 0, rejected = 0, late = 0, delay_ms = 0;
@@ -347,7 +382,7 @@ struct Still {
 
 struct ZmqCounts {
   std::uint64_t requests = 0, late = 0, failed = 0;
-  std::int64_t last_request_unix_ms = 0;  // It stays 0 with a gateway of 0.4.0.
+  std::int64_t last_request_unix_ms = 0;
   bool operator==(const ZmqCounts&) const = default;
   HYPS_KEYS(requests, late, failed, last_request_unix_ms)
 };
@@ -429,8 +464,9 @@ struct ClusterStatus {
             images_refused, quarantines)
 };
 
-// What the dashboard polls, in one reply.
+// What the dashboard and `hyps watch` poll, in one reply.
 struct Overview {
+  static constexpr const char* kQuery = "overview";
   ClusterStatus status{};
   std::vector<Worker> workers{};
   std::vector<Model> models{};

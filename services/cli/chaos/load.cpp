@@ -1,8 +1,8 @@
 #include "services/cli/chaos/load.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
+#include <tuple>
 
 #include "common/api/replies/replies.hpp"
 #include "common/cluster/voting/audit.hpp"
@@ -31,24 +31,30 @@ bool are_near(const nlohmann::json& a, const nlohmann::json& b) {
              });
 }
 
+// Leaves out the keys that differ from job to job.
+nlohmann::json findings_json(const ImageResult& result) {
+  ImageResult found;
+  std::tie(found.kind, found.detections, found.embedding, found.text) =
+      std::tie(result.kind, result.detections, result.embedding, result.text);
+  return parse_json(to_json_text(found));
+}
+
+bool is_from_accelerator(const nlohmann::json& result) {
+  const auto raw = reply::read<reply::RawResult>(result);
+  return raw && !raw->accelerators.empty();
+}
+
 }  // namespace
 
 bool same_answer(const nlohmann::json& a, const nlohmann::json& b) {
-  const nlohmann::json none;
-  if (a.contains("accelerators") || b.contains("accelerators")) {
-    const auto first = read_result(a);
-    const auto second = read_result(b);
-    return first && second && answer::compare_builds(*first, *second).difference.empty();
-  }
+  const auto first = read_result(a);
+  const auto second = read_result(b);
+  if (!first || !second) return false;
+  if (is_from_accelerator(a) || is_from_accelerator(b))
+    return answer::compare_builds(*first, *second).difference.empty();
   // A result of windows or crops has no digests.
-  if (a.value("outputs", none).empty()) {
-    return are_near(a.value("detections", none), b.value("detections", none));
-  }
-  if (a.value("outputs", none) == b.value("outputs", none)) {
-    return std::ranges::all_of(std::array{"top", "detections", "text", "embedding"}, [&](auto key) {
-      return are_near(a.value(key, none), b.value(key, none));
-    });
-  }
+  if (!first->outputs || first->outputs->empty() || first->outputs == second->outputs)
+    return are_near(findings_json(*first), findings_json(*second));
   const Blob made = Blob::of(a.dump());
   return voting::likeness_of_answers(made, Blob::of(b.dump())) == voting::Likeness::near;
 }

@@ -1,8 +1,8 @@
 #include "services/cli/cluster/accelerators.hpp"
 
+#include "common/api/replies/replies.hpp"
 #include "common/base/file.hpp"
 #include "common/vision/image/shrink.hpp"
-#include "services/cli/cluster/old_cluster.hpp"
 
 namespace hyps::cli {
 
@@ -26,12 +26,8 @@ Result<std::string> check_accelerator(Client& client, const protocol::Accelerato
   constexpr std::size_t kMaxFileBytes = 64U << 20U;
   constexpr std::int64_t kKnownImageSide = 1280;
   HYPS_CHECK(check(accelerator));
-  HYPS_TRY(const Peers peers, Peers::of(client));
-  if (!peers.hub.can(protocol::capability::kAccelerators)) {
-    return Error{ErrorKind::unsupported,
-                 "accelerators need hyps 0.5.0 on the hub; upgrade the hub"};
-  }
-  if (std::ranges::count(peers.workers, accelerator.name, &reply::Worker::id) > 0) {
+  HYPS_TRY(const auto workers, reply::list<reply::Worker>(client));
+  if (std::ranges::count(workers, accelerator.name, &reply::Worker::id) > 0) {
     return invalid("a worker is called '" + accelerator.name + "'; choose another name");
   }
   if (accelerator.known.empty()) return std::string();

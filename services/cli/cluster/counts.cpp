@@ -113,13 +113,10 @@ Result<Period> counted_period(const EventFilter& filter) {
 
 Status fetch_counts(Client& client, const Period& period, CountSums& sums) {
   for (std::int64_t from = period.since_unix_ms;;) {
-    const auto page = client.public_query(
-        {{"what", "counts"}, {"since_unix_ms", from}, {"until_unix_ms", period.until_unix_ms}});
-    if (!page && page.error().kind == ErrorKind::invalid) {
-      return Error{ErrorKind::unsupported, "counts need hyps 0.5.0 on the hub; upgrade the hub"};
-    }
-    if (!page) return page.error();
-    HYPS_TRY(const auto counts, reply::read<reply::Counts>(*page));
+    HYPS_TRY(const Json page, client.public_query({{"what", "counts"},
+                                                   {"since_unix_ms", from},
+                                                   {"until_unix_ms", period.until_unix_ms}}));
+    HYPS_TRY(const auto counts, reply::read<reply::Counts>(page));
     for (const reply::CountedDay& day : counts.days) {
       sums.add_day(day.unix_ms, day.counts);
       from = day.unix_ms + kCountedDayMs;
@@ -131,7 +128,7 @@ Status fetch_counts(Client& client, const Period& period, CountSums& sums) {
 }  // namespace
 
 Result<int> get_counts(const Cli& cli, Client& client, const EventFilter& filter,
-                       const std::string& by) try {
+                       const std::string& by) {
   HYPS_TRY(const Period period, counted_period(filter));
   CountPrinter printer(cli.format);
   CountSums sums(filter, period, by == "hour", printer);
@@ -144,8 +141,6 @@ Result<int> get_counts(const Cli& cli, Client& client, const EventFilter& filter
   }
   printer.finish();
   return kOk;
-} catch (const nlohmann::json::exception&) {
-  return Error{ErrorKind::corrupt, "the hub's counts are malformed; check its version"};
 }
 
 }  // namespace hyps::cli

@@ -4,7 +4,6 @@
 #include <map>
 
 #include "common/base/file.hpp"
-#include "common/cluster/protocol/compat.hpp"
 #include "common/plan/planning/stream.hpp"
 #include "common/plan/planning/tuning.hpp"
 #include "common/plan/profile/node_times.hpp"
@@ -30,9 +29,6 @@ Result<std::vector<planning::Device>> workers_there(Client& client, const std::s
                        .gflops = worker.gflops,
                        .machine = worker.machine,
                        .part_of_machine = worker.part_of_machine,
-                       .features = protocol::has_base_protocol_only(worker.arithmetic)
-                                       ? planning::kNoFeatures
-                                       : planning::Features(),
                        .slowdown = std::max(1.0, worker.slowdown),
                        .sending_rate = static_cast<double>(worker.link_out_bytes_per_s),
                        .arriving_rate = static_cast<double>(worker.link_in_bytes_per_s),
@@ -48,7 +44,7 @@ Status take_kept_profiles(Client& client, const cnn::Graph& graph,
                           std::vector<planning::Device>& devices) {
   for (planning::Device& device : devices) {
     const auto kept = client.query("profile", device.id.text);
-    if (!kept) continue;  // none, or a hub that keeps none
+    if (!kept) continue;  // The worker has none.
     const auto profile = profile::profile_from_json(kept->dump());
     if (!profile) return profile.error().about("the profile of " + device.id.text);
     HYPS_TRY(device.taken, profile::taken_by(graph, *profile));

@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
+#include <optional>
 
 #include "common/api/admin/records.hpp"
-#include "common/api/replies/json.hpp"
+#include "common/api/replies/replies.hpp"
 #include "common/base/printable.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/types/codec.hpp"
@@ -16,42 +18,37 @@
 namespace hyps::cli {
 namespace {
 
-using Events = std::vector<nlohmann::json>;
+using Events = std::vector<Json>;
+
+struct EventQuery : reply::Base {
+  std::string what = reply::EventPage::kQuery, name{}, label{}, state{};
+  std::optional<std::int64_t> since_unix_ms{}, until_unix_ms{};
+  std::optional<std::uint64_t> most{}, before{};
+  HYPS_KEYS(what, name, label, reply::kIfSet, state, since_unix_ms, until_unix_ms, most, before)
+};
 
 Result<Events> fetch_events(Client& client, const EventFilter& filter) {
   constexpr std::size_t kLatest = 100;
-  nlohmann::json query{
-      {"what", "events"}, {"name", printable(filter.camera)}, {"label", printable(filter.label)}};
-  if (filter.rejected) query["state"] = "rejected";
+  EventQuery query;
+  query.name = printable(filter.camera);
+  query.label = printable(filter.label);
+  if (filter.rejected) query.state = "rejected";
   HYPS_TRY(const Period period, parse_period(filter.since, filter.until, runtime::now().unix_ms));
-  if (!filter.since.empty()) query["since_unix_ms"] = period.since_unix_ms;
-  if (!filter.until.empty()) query["until_unix_ms"] = period.until_unix_ms;
-  // An earlier hub would find nothing, and does not know this query.
-  if (names_in(filter.label).size() > 1) {
-    const auto known = client.public_query({{"what", "cameras"}});
-    if (!known && known.error().kind == ErrorKind::invalid) {
-      return Error{ErrorKind::unsupported, "several labels need hyps 0.5.0 on the hub"};
-    }
-  }
+  if (!filter.since.empty()) query.since_unix_ms = period.since_unix_ms;
+  if (!filter.until.empty()) query.until_unix_ms = period.until_unix_ms;
   Events events;
-  for (bool has_more = true; has_more;) {
-    if (filter.since.empty()) query["most"] = kLatest - events.size();
-    const auto page = client.public_query(query);
-    if (!page && page.error().message.starts_with("'label' is not a valid query key")) {
-      return Error{ErrorKind::unsupported,
-                   "camera events need hyps 0.4.0 on the hub; upgrade the hub"};
-    }
-    if (!page) return page.error();
-    for (const nlohmann::json& event : page->at("events")) {
-      // A hub before 0.5.0 lists both kinds.
-      if ((text_in(event, "event") == "reject") == filter.rejected) events.push_back(event);
-      query["before"] = event.at("sequence");
-    }
-    has_more = page->at("more");
-    if (has_more && filter.since.empty() && events.size() >= kLatest) {
+  while (true) {
+    if (filter.since.empty()) query.most = kLatest - events.size();
+    HYPS_TRY(const Json json, client.public_query(query));
+    HYPS_TRY(auto page, reply::read<reply::EventPage>(json));
+    std::ranges::move(page.events, std::back_inserter(events));
+    if (!page.more || page.events.empty()) break;
+    if (filter.since.empty() && events.size() >= kLatest) {
       fmt::print(stderr, "These are the latest {} events; use --since for more.\n", kLatest);
       break;
     }
+    HYPS_TRY(const auto oldest, reply::read<reply::StoredEvent>(events.back()));
+    query.before = oldest.sequence;
   }
   std::ranges::reverse(events);  // Their times cannot order them, because a clock may step back.
   return events;
@@ -61,9 +58,10 @@ Status write_pictures(Client& client, const CameraEvents& events, const std::str
   std::size_t count = 0;
   for (const CameraEvent& event : events) {
     if (!event.has_picture) continue;
-    const auto reply = client.public_query({{"what", "event_picture"}, {"name", event.id}});
-    if (!reply && reply.error().kind == ErrorKind::not_found) continue;  // It has just expired.
-    if (!reply) return reply.error();
+    const auto json = client.public_query({{"what", "event_picture"}, {"name", event.id}});
+    if (!json && json.error().kind == ErrorKind::not_found) continue;  // It has just expired.
+    if (!json) return json.error();
+    HYPS_TRY(auto thumbnail, reply::read<reply::EventPicture>(*json));
     ImageResult result;
     if (const auto& [score, box, picture, times] = event.sighting; box) {
       // The box refers to the whole frame, of which the picture is a smaller copy.
@@ -72,7 +70,7 @@ Status write_pictures(Client& client, const CameraEvents& events, const std::str
       result.kind = ImageResult::Kind::boxes;
       result.detections.push_back({0, score, *box * Point{scale, scale}, event.label});
     }
-    HYPS_CHECK(write_drawn(Blob::of(reply->at("jpeg").get<std::string>()), result,
+    HYPS_CHECK(write_drawn(Blob::of(std::move(thumbnail.jpeg)), result,
                            drawn_names({event.id + ".jpg"}, folder)[0]));
     ++count;
   }

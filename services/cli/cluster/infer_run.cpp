@@ -8,7 +8,6 @@
 #include "common/vision/image/image.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
-#include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/local/deferred_signal.hpp"
 #include "services/cli/models/pictures.hpp"
 #include "services/cli/output/coco.hpp"
@@ -100,9 +99,7 @@ class Inference {
       Catalog catalog(*client_);
       HYPS_TRY(events_->labels, labels_for_recheck(catalog, model, events_->rules.recheck));
     }
-    if (options_.manner.durability != "none") return {};
-    const auto peers = Peers::of(*client_);  // A role that may not query the hub cannot find out.
-    return peers ? peers->check_durability("none") : Status();
+    return {};
   }
 
   // What determines the results. A role that may not query the hub knows only the model's name.
@@ -167,7 +164,7 @@ class Inference {
   Status take(std::size_t position, const Frames::Frame& frame, Json json) {
     if (!frame.data && DeferredSignal::has_arrived())
       return {};  // The signal has ended ffmpeg too.
-    HYPS_TRY(const auto outcome, reply::read<reply::Outcome>(json));
+    HYPS_TRY(auto outcome, reply::read<ImageOutcome>(json));
     const auto result = outcome.is_done()
                             ? read_result(json)
                             : invalid(outcome.error.empty() ? "no result" : outcome.error);
@@ -181,7 +178,8 @@ class Inference {
       code_ = kBadResult;
     }
     if (events_) keep_for_events(position, frame, result);
-    json["image"] = frame.name;
+    json["image"] = outcome.image = frame.name;
+    outcome.time_s = frame.time_s;
     if (frame.time_s) json["time_s"] = *frame.time_s;
     if (!is_final(outcome, frame)) {
       ++unsaved_;
@@ -274,8 +272,7 @@ class Inference {
   int code_ = kOk;
 
   ResultPrinter printer_{cli_.json(), options_.top};
-  std::map<std::size_t, std::pair<Json, reply::Outcome>>
-      early_;  // They wait for earlier positions.
+  std::map<std::size_t, std::pair<Json, ImageOutcome>> early_;  // They wait for earlier positions.
   std::size_t printed_ = 0;
   Progress progress_{"inferring"};
   Milliseconds printed_at_ = runtime::now().steady, synced_at_ = printed_at_;

@@ -1,6 +1,5 @@
 #include "services/cli/cluster/job_beside_plan.hpp"
 
-#include "common/api/replies/story.hpp"
 #include "common/base/file.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/plan/partition/regions.hpp"
@@ -55,18 +54,16 @@ Result<std::string> forecast_of_job(Client& client, const reply::JobDetails& job
 }
 
 Status draw_job(Client& client, const reply::JobDetails& job, const std::string& file) {
-  reply::JobDetails told = job;
-  if (told.spans.empty()) reply::explain(told, job.timeline);  // The hub is from before 0.6.0.
   const auto known = plan_of_job(client, job);
-  if (!known && told.spans.empty()) return known.error();
-  if (!known || !told.story.empty() || job.votes > 0) {
+  if (!known && job.spans.empty()) return known.error();
+  if (!known || !job.story.empty() || job.votes > 0) {
     std::vector<planning::Bar> bars;
-    for (const reply::Span& span : told.spans) {
+    for (const reply::Span& span : job.spans) {
       bars.push_back({span.partition + " " + span.worker, span.text,
                       static_cast<double>(span.from_ms) / 1000,
                       static_cast<double>(span.to_ms) / 1000, span.failure});
     }
-    return write_file(file, planning::to_svg("Job " + job.job, told.story, bars));
+    return write_file(file, planning::to_svg("Job " + job.job, job.story, bars));
   }
   const partition::Plan& plan = *known;
   const auto measured = measured_slots(job.timeline, plan);

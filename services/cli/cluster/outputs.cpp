@@ -29,12 +29,12 @@ Result<cnn::DType> type_named(const std::string& name) {
        {DType::f32, DType::i64, DType::i32, DType::u8, DType::boolean, DType::f16, DType::i8}) {
     if (name == cnn::to_string(type)) return type;
   }
-  return Error{ErrorKind::unsupported,
-               "'" + name + "' is an unknown tensor type; upgrade this program"};
+  return Error{ErrorKind::corrupt, "'" + name + "' is an unknown tensor type"};
 }
 
 // The answer's list of outputs.
-Result<std::vector<cnn::Value>> outputs_of(const reply::JobDetails& reply, const std::string& job) {
+Result<std::vector<reply::Output>> outputs_of(const reply::JobDetails& reply,
+                                              const std::string& job) {
   const protocol::JobState state = reply.state;
   if (state == protocol::JobState::failed) {
     return Error{ErrorKind::invalid, "job " + job + " failed: " + reply.error};
@@ -43,25 +43,21 @@ Result<std::vector<cnn::Value>> outputs_of(const reply::JobDetails& reply, const
     return Error{ErrorKind::invalid,
                  "job " + job + " is not finished yet, it is " + enum_name(state)};
   }
-  if (reply.answer.contains("accelerators")) {
+  HYPS_TRY(auto raw, reply::read<reply::RawResult>(reply.answer));
+  if (!raw.accelerators.empty()) {
     return invalid("an accelerator computed job " + job +
                    ", so it has no raw outputs; send its image with --keep-outputs");
   }
-  std::vector<cnn::Value> outputs;
-  HYPS_TRY(const auto entries, reply::read<std::vector<reply::Output>>(reply.answer, "outputs"));
-  for (const reply::Output& entry : entries) {
-    HYPS_TRY(const cnn::DType type, type_named(entry.type));
-    const std::string fault = cnn::shape_fault(entry.shape, type);
-    if (!fault.empty()) return Error{ErrorKind::corrupt, entry.name + ": " + fault};
-    outputs.push_back({entry.name, type, entry.shape});
-  }
-  return outputs;
+  return std::move(raw.outputs);
 }
 
-Result<cnn::Tensor> fetch(Client& client, const std::string& job, const cnn::Value& output) {
-  const auto bytes = static_cast<std::size_t>(output.bytes());
+Result<cnn::Tensor> fetch(Client& client, const std::string& job, const reply::Output& output) {
+  HYPS_TRY(const cnn::DType type, type_named(output.type));
+  const std::string fault = cnn::shape_fault(output.shape, type);
+  if (!fault.empty()) return Error{ErrorKind::corrupt, output.name + ": " + fault};
+  const auto bytes = static_cast<std::size_t>(cnn::Value{output.name, type, output.shape}.bytes());
   HYPS_TRY(const Blob data, client.output(job, output.name, bytes));
-  if (data.size() == bytes) return cnn::Tensor{output.type, output.shape, data};
+  if (data.size() == bytes) return cnn::Tensor{type, output.shape, data};
   return Error{ErrorKind::corrupt, fmt::format("'{}' of job {} has {} bytes and should have {}",
                                                output.name, job, data.size(), bytes)};
 }
@@ -99,15 +95,14 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
   }
   HYPS_CHECK(make_folder(folder));
   std::vector<std::string> tensors;
-  for (const cnn::Value& output : outputs) tensors.push_back(output.name);
+  for (const reply::Output& output : outputs) tensors.push_back(output.name);
   const auto names = file_names(tensors);
   Table table({"OUTPUT", "TYPE", "SHAPE", "FILE"});
   json written = json::array();
   for (std::size_t i = 0; i < outputs.size(); ++i) {
-    const cnn::Value& output = outputs[i];
+    const reply::Output& output = outputs[i];
     HYPS_TRY(const cnn::Tensor tensor, fetch(client, job, output));
-    if (digest_of(tensor.data.bytes()).hex() !=
-        reply.answer.at("outputs").at(i).get<reply::Output>().digest) {
+    if (digest_of(tensor.data.bytes()).hex() != output.digest) {
       fmt::print(stderr,
                  "{}.npy was recomputed with another processor or plan, so its last bits differ "
                  "from the result's digest\n",
@@ -115,11 +110,9 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
     }
     const std::string file = (std::filesystem::path(folder) / (names[i] + ".npy")).string();
     HYPS_CHECK(write_file(file, cnn::to_npy(tensor)));
-    table.add({output.name, cnn::to_string(output.type), cnn::to_string(output.shape), file});
-    written.push_back({{"name", output.name},
-                       {"type", cnn::to_string(output.type)},
-                       {"shape", output.shape},
-                       {"file", file}});
+    table.add({output.name, output.type, cnn::to_string(output.shape), file});
+    written.push_back(
+        {{"name", output.name}, {"type", output.type}, {"shape", output.shape}, {"file", file}});
   }
   fmt::print("{}", cli.json() ? written.dump(2) + "\n" : table.text());
   return kOk;
@@ -127,17 +120,12 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
 
 Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& job,
                             const std::string& folder) {
-  auto all = reply::list<reply::Checkpoint>(client, job);
-  if (!all) {
-    return all.error().kind == ErrorKind::invalid
-               ? invalid("the hub cannot list checkpoints; upgrade it to 0.6.0")
-               : all.error();
-  }
+  HYPS_TRY(auto all, reply::list<reply::Checkpoint>(client, job));
   Texts stems;
-  for (const reply::Checkpoint& one : *all) stems.push_back(one.partition + "-" + one.tensor);
+  for (const reply::Checkpoint& one : all) stems.push_back(one.partition + "-" + one.tensor);
   stems = file_names(stems);
-  for (std::size_t i = 0; !folder.empty() && i < all->size(); ++i) {
-    reply::Checkpoint& one = (*all)[i];
+  for (std::size_t i = 0; !folder.empty() && i < all.size(); ++i) {
+    reply::Checkpoint& one = all[i];
     if (!one.kept) continue;
     HYPS_CHECK(make_folder(folder));
     HYPS_TRY(const cnn::DType type, type_named(one.type));
@@ -148,31 +136,30 @@ Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& j
     HYPS_CHECK(write_file(one.file,
                           cnn::to_npy({type, data.size() == one.bytes ? one.shape : flat, data})));
   }
-  fmt::print("{}",
-             cli.json() ? json{{reply::Checkpoint::kList, *all}}.dump(2) + "\n" : shown(*all));
+  fmt::print("{}", cli.json() ? json{{reply::Checkpoint::kList, all}}.dump(2) + "\n" : shown(all));
   flush_output();
   if (!cli.json() &&
-      std::ranges::count(*all, partition::kPictureTensor, &reply::Checkpoint::tensor) > 0) {
+      std::ranges::count(all, partition::kPictureTensor, &reply::Checkpoint::tensor) > 0) {
     fmt::print(stderr, "{} records the image's size, and its place in the network's input.\n",
                partition::kPictureTensor);
   }
-  if (all->empty()) {
+  if (all.empty()) {
     fmt::print(stderr,
                "The job has stored no feature map. That needs durability, and either a split model "
                "or `hyps infer --keep-outputs`.\n");
-  } else if (!folder.empty() && !std::ranges::all_of(*all, &reply::Checkpoint::kept)) {
+  } else if (!folder.empty() && !std::ranges::all_of(all, &reply::Checkpoint::kept)) {
     fmt::print(stderr,
                "Some data has been deleted. `hyps infer --keep-outputs` keeps all of it for the "
                "latest jobs (keep_feature_maps).\n");
   }
-  return folder.empty() || std::ranges::any_of(*all, &reply::Checkpoint::kept) ? kOk : kNotFound;
+  return folder.empty() || std::ranges::any_of(all, &reply::Checkpoint::kept) ? kOk : kNotFound;
 }
 
 Result<int> draw_output(const Cli& cli, Client& client, const std::string& job,
                         const std::string& folder) {
   constexpr std::size_t kMostBytes = 16U << 20U;  // what a hub takes
   HYPS_TRY(const auto reply, reply::ask<reply::JobDetails>(client, job));
-  HYPS_TRY(const auto outputs, outputs_of(reply, job));
+  HYPS_CHECK(outputs_of(reply, job));
   HYPS_TRY(const Blob picture, client.output(job, partition::kImageTensor, kMostBytes));
   const std::string file =
       (std::filesystem::path(folder) / (file_names({job})[0] + ".jpg")).string();

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "common/api/replies/replies.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 
@@ -23,11 +24,11 @@ Result<int> run(const Cli& cli, const BackupOptions& options) {
     fmt::print("{}\n", reply.dump(2));
     return kOk;
   }
-  const std::string folder = reply.value("folder", "");
+  HYPS_TRY(const auto done, reply::read<reply::Confirmation>(reply));
   fmt::print(
       "written on the hub's machine: {}\n"
       "to start a hub from it:       hyps-hub --set data_folder={}\n",
-      folder, folder);
+      done.folder, done.folder);
   return kOk;
 }
 

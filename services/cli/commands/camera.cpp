@@ -22,6 +22,12 @@ struct CameraOptions {
   std::size_t visit = 0;
 };
 
+// What the table shows of a camera's definition, and its revision.
+struct Definition : reply::Base {
+  std::string name{}, display_name{}, model{}, url{}, revision{};
+  HYPS_KEYS(name, display_name, model, url, revision)
+};
+
 struct ListedCamera {
   Json definition;  // It has no secrets.
   reply::CameraState state{.state = "unknown",
@@ -35,20 +41,6 @@ Result<std::unique_ptr<Client>> watch_cameras(const Cli& cli) {
   return connect_client(cli, Milliseconds(5000), {camera_topic("+", "state")});
 }
 
-// A gateway reports only the settings that it knows.
-void warn_of_older_gateway(Camera camera, const Json& reported, Texts& warnings) {
-  const Json stored = camera;
-  for (const Setting& row : settings_of(camera)) {
-    const bool is_tracking = row.key == "confirm";
-    if (reported.contains(row.stored) || !row.prerequisite.empty()) continue;
-    if (!is_tracking && !stored.contains(row.stored)) continue;
-    warnings.push_back(
-        fmt::format("{}, because the camera's gateway is older than 0.{}.0; upgrade it",
-                    is_tracking ? "there are no tracks or events" : row.option + " has no effect",
-                    row.release));
-  }
-}
-
 // Gateways report every second. If only a camera's name is known, its report supplies the rest.
 ListedCameras listen_to(Client& client, std::map<std::string, Camera> silent) {
   ListedCameras listed;
@@ -58,13 +50,14 @@ ListedCameras listen_to(Client& client, std::map<std::string, Camera> silent) {
     const auto message = client.next_message(Milliseconds(200));
     const Json reported = parse_json_or_discard(message ? message->payload.text() : "");
     const auto state = reply::read<reply::CameraState>(reported);
-    const std::string name = text_in(reported, "name");
-    if (!state || !silent.contains(name)) continue;
+    const auto definition = reply::read<Definition>(reported);
+    if (!state || !definition || !silent.contains(definition->name)) continue;
+    const std::string& name = definition->name;
     const bool has_only_name = silent[name].url.empty();
-    if (!has_only_name && text_in(reported, "revision") != silent[name].revision) continue;
+    if (!has_only_name && definition->revision != silent[name].revision) continue;
     if (has_only_name) listed[name].definition.update(reported);
     listed[name].state = *state;
-    warn_of_older_gateway(silent.extract(name).mapped(), reported, listed[name].state.warnings);
+    silent.erase(name);
   }
   return listed;
 }
@@ -76,9 +69,9 @@ void print_cameras(const Cli& cli, const ListedCameras& cameras) {
   for (const auto& [name, camera] : cameras) {
     const auto& [definition, state] = camera;
     all.emplace_back(definition).update(Json(state));
-    table.add({name, text_in(definition, "display_name"), text_in(definition, "model"),
-               state.runs_on, state.state, fmt::format("{:.1f}", state.measured_fps),
-               text_in(definition, "url"),
+    const Definition shown = definition;
+    table.add({name, shown.display_name, shown.model, state.runs_on, state.state,
+               fmt::format("{:.1f}", state.measured_fps), shown.url,
                state.computed_fps ? fmt::format("{:.1f}", *state.computed_fps) : "-"});
     const std::string why = state.rechecks ? state.rechecks->problem.value_or("") : "";
     Texts lines = state.warnings;
@@ -171,11 +164,9 @@ Result<int> list_cameras(const Cli& cli) {
   auto records = fetch_records(*client);
   if (!records && !is_refusal(records.error())) return records.error();
   if (!records) {  // A guest may not read the definitions, because their addresses hold passwords.
-    const auto names = reply::list<reply::CameraSummary>(*client);
-    // A hub that does not know this query is too old, which the first error says.
-    if (!names) return names.error().kind == ErrorKind::invalid ? records.error() : names.error();
+    HYPS_TRY(const auto names, reply::list<reply::CameraSummary>(*client));
     records = Records();
-    for (const auto& one : *names) {
+    for (const auto& one : names) {
       records->cameras[one.name].name = one.name;
       records->cameras[one.name].model = one.model;
     }

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "common/api/replies/replies.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 
@@ -22,9 +23,8 @@ Result<int> cancel(const Cli& cli, const CancelOptions& options) {
     fmt::print("{}: {} job{} cancelled\n", options.model, count, count == 1 ? "" : "s");
   }
   for (const std::string& job : options.jobs) {
-    HYPS_TRY(const auto reply, client->request(protocol::Cancel{0, JobId(job), {}}));
-    const bool is_cancelled = reply.value("cancelled", 0) > 0;
-    fmt::print("{} {}\n", job, is_cancelled ? "is cancelled" : "has ended already");
+    HYPS_TRY(const auto done, reply::command(*client, protocol::Cancel{0, JobId(job), {}}));
+    fmt::print("{} {}\n", job, done.cancelled > 0 ? "is cancelled" : "has ended already");
   }
   return kOk;
 }

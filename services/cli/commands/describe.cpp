@@ -57,13 +57,12 @@ planning::Placement placement_of(const std::string& plan, const std::vector<repl
 Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions& options,
                            Json json) {
   HYPS_TRY(const auto model, reply::read<reply::ModelDetails>(json));
-  if (const auto notice = download(client, model.files, kGuessesFile); !notice || !notice->empty())
-    json["guesses"] =
-        notice ? *notice
-               : "some settings are a guess; `hyps inspect` on the model's file names them";
+  const auto notice = download(client, model.files, kGuessesFile);
+  const std::string guesses =
+      notice ? *notice : "some settings are a guess; `hyps inspect` on the model's file names them";
+  if (!guesses.empty()) json["guesses"] = guesses;
   fmt::print("{}", cli.json() ? json.dump(2) + "\n" : page_of(model));
-  if (!cli.json() && json.contains("guesses"))
-    fmt::print("\n{}\n", printable(text_in(json, "guesses"), "\n"));
+  if (!cli.json() && !guesses.empty()) fmt::print("\n{}\n", printable(guesses, "\n"));
   if (cli.json() || model.plan_json.empty()) return kOk;
   HYPS_TRY(auto plan, partition::plan_from_json(model.plan_json.dump()));
   if (!model.requested || model.requested->all_replicas.value_or(true))

@@ -38,10 +38,7 @@ Result<int> release_or_forget(Client& client, const DrainOptions& options) {
   // The hub forgets an unknown worker without complaint, which would hide a mistake in the name.
   if (options.forget) HYPS_CHECK(reply::ask<reply::Worker>(client, options.worker));
   const char* what = options.forget ? protocol::kForgetWorker : protocol::kReleaseWorker;
-  const auto reply = client.request(protocol::Query{0, what, options.worker});
-  if (!reply && reply.error().kind == ErrorKind::invalid)
-    return Error{ErrorKind::unsupported, "this needs hyps 0.7.0 on the hub; upgrade the hub"};
-  HYPS_CHECK(reply);
+  HYPS_CHECK(client.request(protocol::Query{0, what, options.worker}));
   fmt::print("{} {}\n", options.worker,
              options.forget ? "is no longer listed" : "is not quarantined any more");
   return kOk;

@@ -23,11 +23,6 @@ Word word_for(const Setting& row) {
   return word;
 }
 
-// Released options take an empty number as 0.
-std::string or_zero(const Setting& row, const std::string& text) {
-  return text.empty() && row.holds<int, double>() ? "0" : text;
-}
-
 std::string problem_in(const Status& status) { return status ? "" : status.error().message; }
 
 }  // namespace
@@ -39,7 +34,7 @@ void add_options(const Arguments& verb, const SettingTable& table, const std::st
       continue;
     }
     const Option option = verb.option(word_for(row), [row](const std::string& text) {
-      const Status status = row.set(or_zero(row, text));
+      const Status status = row.set(text);
       if (!status && !row.choices.empty()) return unknown_choice_text(text, row.choices);
       return problem_in(status ? row.check_range() : status);
     });
@@ -65,11 +60,9 @@ void add_camera_options(const Arguments& verb, SettingTexts& texts, bool is_new,
     }
     const Option option =
         verb.option(word, [&texts, scratch, row, is_new](const std::string& text) {
-          texts[row.key].push_back(is_new ? or_zero(row, text) : text);
+          texts[row.key].push_back(text);
           // Scripts rely on the exit code, which for these errors is that of a wrong command line.
-          return is_new && row.holds<bool, int, double>()
-                     ? problem_in(row.set(texts[row.key].back()))
-                     : "";
+          return is_new && row.holds<bool, int, double>() ? problem_in(row.set(text)) : "";
         });
     word.is_option() ? option.one_at_a_time() : option.required();
   }

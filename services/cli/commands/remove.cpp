@@ -20,7 +20,7 @@ struct RemoveOptions {
 
 void warn_of_cameras(Client& client, const std::string& model) {
   const auto records = fetch_records(client);
-  if (!records) return;  // A hub before 0.3.0 has no cameras.
+  if (!records) return;
   std::vector<std::string> names;
   for (const auto& [name, camera] : records->cameras) {
     if (camera.model == model) names.push_back(name);

@@ -192,7 +192,7 @@ void print_answer(const Cli& cli, const RunOptions& options, const std::string& 
   } else if (answer.is(Kind::classes)) {
     print_classes(answer.detections, options.top);
   } else if (answer.is(Kind::tensors)) {
-    print_outputs(parse_json(text).at("outputs"));
+    print_outputs(parse_json(text).get<reply::RawResult>().outputs);
   } else {
     print_findings(answer);
   }

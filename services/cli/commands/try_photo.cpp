@@ -94,6 +94,7 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
   HYPS_TRY(const auto network, engine->compile(model.graph));
   HYPS_TRY(const auto rated, search_settings(model, *network, image::without_base64(file), known));
   auto candidates = nlohmann::json::array();
+  bool is_convincing = false;
   for (const RatedSettings& settings : rated) {
     if (candidates.size() == kShownSettings) break;
     auto result = result_with(model, settings.yaml, *network, file);
@@ -101,6 +102,7 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
     const std::string& drawing = drawings[candidates.size()];
     HYPS_CHECK(write_drawn(file, *result, drawing));
     const double rating = std::round(settings.rating * 100) / 100;
+    if (candidates.empty()) is_convincing = rating >= answer::kConvincingRating;
     const bool is_usual = settings.prior > kUsualPrior;
     result->outputs.reset();
     result->picture.reset();
@@ -113,8 +115,6 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
                     result->detections.size(), in_one_line(findings_of(*result, 5)), settings.yaml);
     if (!cli.json()) fmt::print("{}", printable(text, "\n"));
   }
-  const bool is_convincing =
-      !candidates.empty() && candidates[0].value("rating", 0.0) >= answer::kConvincingRating;
   if (cli.json()) {
     const nlohmann::json all{{"convincing", is_convincing},
                              {"confirmed", is_convincing && !known.empty()},

@@ -124,11 +124,13 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
   }
   HYPS_CHECK(start("mosquitto", std::move(server)));
   const std::string broker = fmt::format("broker_port={}", ports.broker);
-  // Not as --set, which a hub of an earlier release would refuse, and one may stand beside this.
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
-  ::setenv("HYPS_METRICS_PORT", std::to_string(nodes[0].metrics).c_str(), 1);
-  std::vector<std::string> hub{program("hyps-hub"), "--set", broker, "--set",
-                               setting("data_folder", path("hub"))};
+  std::vector<std::string> hub{program("hyps-hub"),
+                               "--set",
+                               broker,
+                               "--set",
+                               setting("data_folder", path("hub")),
+                               "--set",
+                               fmt::format("metrics_port={}", ports.metrics)};
   std::vector<std::string> gateway{program("hyps-gateway"),
                                    "--set",
                                    broker,
@@ -141,8 +143,7 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
   if (nodes.size() > 1) {
     hub.insert(hub.end(), {"--set", fmt::format("control_name=c{}", index + 1), "--set",
                            fmt::format("control_port={}", ports.control), "--set",
-                           fmt::format("control_page_port={}", ports.page), "--set",
-                           fmt::format("metrics_port={}", ports.metrics)});
+                           fmt::format("control_page_port={}", ports.page)});
     if (index > 0) hub.insert(hub.end(), {"--set", "control_join=" + broker_list(nodes)});
     gateway.insert(gateway.end(), {"--set", fmt::format("id=c{}", index + 1)});
   }
@@ -252,7 +253,7 @@ void print_addresses(const std::vector<Ports>& nodes, const fs::path& folder) {
 }
 
 Result<int> run(Cli& cli, const UpOptions& options) {
-  // An older hub would refuse this as an option. A user with a proxy can override it.
+  // It goes into the environment, so that a user with a proxy can override it.
   ::setenv("HYPS_LOOPBACK_ONLY", "true", 0);  // NOLINT(concurrency-mt-unsafe): before threads
   HYPS_TRY(const std::int64_t memory, parse_bytes(options.memory));
   if (options.control_nodes == 2) {

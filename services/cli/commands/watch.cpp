@@ -17,18 +17,10 @@ namespace hyps::cli {
 
 namespace {
 
-// Earlier hubs lack the single query for an overview.
 Result<reply::Overview> ask_overview(Client& client, Milliseconds timeout) {
-  reply::Overview cluster;
-  HYPS_TRY(cluster.status, reply::ask<reply::ClusterStatus>(client, "", timeout));
-  HYPS_TRY(cluster.workers, reply::list<reply::Worker>(client, "", timeout));
-  HYPS_TRY(cluster.partitions, reply::list<reply::Copy>(client, "", timeout));
+  HYPS_TRY(auto cluster, reply::ask<reply::Overview>(client, "", timeout));
+  // The overview has a few jobs of each state, but the table shows the latest ones.
   HYPS_TRY(cluster.jobs, reply::list<reply::Job>(client, "", timeout));
-  HYPS_TRY(const auto votes, reply::ask<reply::Votes>(client, "", timeout));
-  cluster.verdicts = votes.verdicts;
-  // A hub before 0.5.0 has no incidents.
-  if (const auto incidents = reply::list<reply::Incident>(client, "", timeout))
-    cluster.incidents = *incidents;
   return cluster;
 }
 

@@ -7,9 +7,9 @@
 #include <fstream>
 #include <set>
 
-#include "common/api/replies/replies.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/types/codec.hpp"
+#include "services/cli/output/image_outcome.hpp"
 #include "services/cli/output/saved_records.hpp"
 #include "services/cli/output/some_names.hpp"
 
@@ -87,15 +87,17 @@ class ImageIds {
   SomeNames unknown_, clashes_;
 };
 
-// Calls `take` with each result that is done.
-Status for_each_saved(const std::string& results, const std::function<Status(const Json&)>& take) {
+// Calls `take` with each result that is done, and its image.
+Status for_each_saved(const std::string& results,
+                      const std::function<Status(const Json&, const std::string&)>& take) {
   std::ifstream in(results);
   RecordReader reader(in, /*is_csv=*/false);
   for (std::string line; reader.next(line);) {
     const Json json = parse_json_or_discard(line);
-    if (!json.is_object())
+    const auto outcome = reply::read<ImageOutcome>(json);
+    if (!outcome)
       return invalid(results + " has a damaged line; delete it, and repeat the command");
-    if (reply::state_in(json) == protocol::JobState::done) HYPS_CHECK(take(json));
+    if (outcome->is_done()) HYPS_CHECK(take(json, outcome->image));
   }
   return {};
 }
@@ -139,8 +141,8 @@ Result<CocoIds> CocoIds::read(const std::string& annotations) try {
 
 Status write_coco(const std::string& results, const CocoIds& ids, const std::string& path) {
   ImageIds images(ids);
-  HYPS_CHECK(for_each_saved(results, [&](const Json& json) {
-    images.add(text_in(json, "image"));
+  HYPS_CHECK(for_each_saved(results, [&](const Json& /*json*/, const std::string& photo) {
+    images.add(photo);
     return Status();
   }));
   std::ofstream out(path);
@@ -148,10 +150,10 @@ Status write_coco(const std::string& results, const CocoIds& ids, const std::str
   std::set<std::string> unknown_labels;
   const char* separator = "\n";
   out << '[';
-  HYPS_CHECK(for_each_saved(results, [&](const Json& json) -> Status {
+  HYPS_CHECK(for_each_saved(results, [&](const Json& json, const std::string& photo) -> Status {
     HYPS_TRY(const ImageResult result, read_result(json));
     if (!result.is(ImageResult::Kind::boxes)) return invalid("--coco needs a detector");
-    const Json image = images.id_of(text_in(json, "image"));
+    const Json image = images.id_of(photo);
     if (image.is_null()) return {};
     for (const Detection& found : result.detections) {
       const auto category = ids.categories.find(lower_case(found.name()));

@@ -8,6 +8,7 @@
 
 #include "common/base/printable.hpp"
 #include "common/base/wrap.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/lists.hpp"
 
@@ -115,7 +116,7 @@ std::string page_of(const reply::JobDetails& job) {
   if (job.is_done() && job.latency_ms) state += fmt::format(" in {} ms", *job.latency_ms);
   std::string page = headline("Job", job.job, state);
   if (job.is_done() && job.answer.is_object())
-    page += fact("answer", in_one_line(findings_in(job.answer, 0)));
+    page += fact("answer", in_one_line(findings_in(read_result(job.answer), 0)));
   page += fact("error", job.error);
   for (const std::string& reason : job.waits_for) page += fact("waits for", reason);
   page += fact("replaced by", job.superseded_by);

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/base/printable.hpp"
-#include "common/vision/types/codec.hpp"
 
 namespace hyps::cli {
 
@@ -57,8 +56,7 @@ std::vector<Finding> findings_of(const ImageResult& result, int top) {
   return {{outputs == 1 ? "1 output" : fmt::format("{} outputs", outputs), "", ""}};
 }
 
-std::vector<Finding> findings_in(const nlohmann::json& answer, int top) {
-  const auto result = read_result(answer);
+std::vector<Finding> findings_in(const Result<ImageResult>& result, int top) {
   return result ? findings_of(*result, top)
                 : std::vector<Finding>{{result.error().message, "", ""}};
 }

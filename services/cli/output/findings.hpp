@@ -1,10 +1,10 @@
 // What an answer says, for people: the best classes, or what was found where.
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
+#include "common/base/result.hpp"
 #include "common/vision/types/image_result.hpp"
 
 namespace hyps::cli {
@@ -21,7 +21,7 @@ struct Finding {
 std::vector<Finding> findings_of(const ImageResult& result, int top);
 
 // The same for a result from the hub, which may be malformed.
-std::vector<Finding> findings_in(const nlohmann::json& answer, int top);
+std::vector<Finding> findings_in(const Result<ImageResult>& result, int top);
 std::string name_of(const Detection& found);
 std::string probability_of(const Detection& found);
 

@@ -109,11 +109,13 @@ std::string rechecks_text(const reply::Rechecks& r) {
 }
 
 std::string cameras_text(std::map<std::string, int> counts) {
-  std::string out = fmt::format("cameras  {} online", counts["online"]);
-  for (const char* state : {"starting", "failed", "unknown", "off"}) {
-    if (counts[state] > 0) out += fmt::format(", {} {}", counts[state], state);
+  using enum protocol::CameraState;
+  const auto count = [&](protocol::CameraState state) { return counts[enum_name(state)]; };
+  std::string out = fmt::format("cameras  {} online", count(online));
+  for (const auto state : {starting, failed, unknown, off}) {
+    if (count(state) > 0) out += fmt::format(", {} {}", count(state), enum_name(state));
   }
-  return out + (counts["failed"] + counts["unknown"] > 0 ? "; see `hyps get cameras`\n" : "\n");
+  return out + (count(failed) + count(unknown) > 0 ? "; see `hyps get cameras`\n" : "\n");
 }
 
 // Frigate stops asking after a long outage, and does not say so.

@@ -175,9 +175,9 @@ Result<ResultFile::Row> ResultFile::parse_row(const std::string& record) const {
   } else if (record.starts_with(kBegin) && record.ends_with('}') && key_end != std::string::npos &&
              std::string_view(record).substr(key_end).starts_with(R"(","state":"done",)")) {
     cells = {record.substr(kBegin.size(), key_end - kBegin.size()), "done"};
-  } else if (const Json json = parse_json_or_discard(record);
-             json.contains("key") && json["key"].is_string() && json.contains("state")) {
-    cells = {json["key"].get<std::string>(), json["state"] == "done" ? "done" : "failed"};
+  } else if (const auto row = reply::read<ImageOutcome>(parse_json_or_discard(record));
+             row && row->state != protocol::JobState::none) {
+    cells = {row->key, enum_name(row->state)};
   }
   const bool is_whole = cells.size() >= 2 && record.find('\0') == std::string::npos;
   const Texts parts = is_whole ? split(cells[0], '-') : Texts();
@@ -245,8 +245,8 @@ Status ResultFile::read_records() {
                (needs_header || needs_line_break ? line_break_ : ""));
 }
 
-Status ResultFile::append(Json result, const reply::Outcome& outcome) {
-  const std::string image = result.at("image");
+Status ResultFile::append(Json result, const ImageOutcome& outcome) {
+  const std::string& image = outcome.image;
   Image& known = images_[key_of(image)];
   const bool is_done = outcome.is_done();
   remember(known.present, known);

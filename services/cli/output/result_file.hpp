@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <unordered_map>
 
-#include "common/api/replies/replies.hpp"
 #include "common/base/blob.hpp"
 #include "common/base/descriptor.hpp"
+#include "services/cli/output/image_outcome.hpp"
 
 namespace hyps::cli {
 
@@ -27,8 +27,8 @@ class ResultFile {
   }
   // Returns true once for each image that has no row for these bytes.
   bool claim(const std::string& image, const Blob& data = {});
-  // REQUIRES: the result has its "image", which has been claimed.
-  Status append(Json result, const reply::Outcome& outcome);
+  // REQUIRES: the image has been claimed.
+  Status append(Json result, const ImageOutcome& outcome);
   // Rewrites the file without the rows that newer ones replace. Nothing may be appended afterwards.
   Status drop_replaced_rows();
   // How many of the new images that is_current() has seen seem to have a row under another path.

@@ -4,33 +4,32 @@
 #include <fmt/ranges.h>
 
 #include "common/base/text.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/output/findings.hpp"
 
 namespace hyps::cli {
 
-void ResultPrinter::add(const Json& result, const reply::Outcome& outcome) {
+void ResultPrinter::add(const Json& result, const ImageOutcome& outcome) {
   ++count_;
   if (is_json_) {
     const Texts lines = split(result.dump(2, ' ', false, Json::error_handler_t::replace), '\n');
     fmt::print("{}\n  {}", count_ == 1 ? "[" : ",", fmt::join(lines, "\n  "));
     return flush_output();
   }
-  std::string image = result.at("image");
-  const std::string time =
-      result.contains("time_s") ? fmt::format("{:.3f} s", result.value("time_s", 0.0)) : "";
+  std::string image = outcome.image;
+  const std::string time = outcome.time_s ? fmt::format("{:.3f} s", *outcome.time_s) : "";
   if (!outcome.is_done()) {
     return table_.add(
         {image, enum_name(outcome.state), "", "", "", "", "", outcome.job, time, outcome.error});
   }
-  const std::vector<Finding> findings = findings_in(result, top_);
+  const auto read = read_result(result);
+  const std::vector<Finding> findings = findings_in(read, top_);
   Texts notes;
   if (outcome.recoveries > 0) notes.push_back(fmt::format("{} recoveries", outcome.recoveries));
-  for (const auto& [key, noun] : {std::pair("detections", "boxes"), {"segments", "segments"}}) {
-    if (result.contains(key) && result[key].size() > findings.size())
-      notes.push_back(
-          fmt::format("{} of {} {}; see --top", findings.size(), result[key].size(), noun));
-  }
+  if (read && !read->is(ImageResult::Kind::classes) && read->detections.size() > findings.size())
+    notes.push_back(fmt::format("{} of {} {}; see --top", findings.size(), read->detections.size(),
+                                read->is(ImageResult::Kind::boxes) ? "boxes" : "segments"));
   Texts rest{fmt::format("{}.0", outcome.latency_ms.value_or(0)), outcome.job, time,
              fmt::format("{}", fmt::join(notes, "; "))};
   for (const Finding& found : findings) {

@@ -1,7 +1,7 @@
 // Prints the results of `hyps infer` while they arrive, as a table or as one JSON array.
 #pragma once
 
-#include "common/api/replies/replies.hpp"
+#include "services/cli/output/image_outcome.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -11,8 +11,7 @@ class ResultPrinter {
   ResultPrinter(bool is_json, int top) : is_json_(is_json), top_(top) {}
 
   void expect_name(std::size_t length) { name_length_ = std::max(name_length_, length); }
-  // REQUIRES: the result has its "image".
-  void add(const Json& result, const reply::Outcome& outcome);
+  void add(const Json& result, const ImageOutcome& outcome);
   void flush();  // Rows wait for this, so that their columns are aligned.
   void finish();
 

@@ -14,35 +14,29 @@ class Assigner {
  public:
   Assigner(const std::map<std::string, Camera>& cameras, Gateways gateways, Costs costs)
       : cameras_(cameras), gateways_(std::move(gateways)), costs_(std::move(costs)) {
-    // Earlier releases count cameras, and all gateways must agree.
-    is_measured_ = std::ranges::all_of(gateways_, [](auto& one) { return !!one.second.cameras; });
-    is_bounded_ = is_measured_ &&
-                  std::ranges::all_of(gateways_, [](auto& one) { return !!one.second.memory; });
-    std::erase_if(costs_, [&](const auto& one) {
-      return !is_measured_ || one.second <= 0 || !cameras.contains(one.first);
-    });
+    std::erase_if(costs_,
+                  [&](const auto& one) { return one.second <= 0 || !cameras.contains(one.first); });
     for (const auto& [id, gateway] : gateways_) {
-      if (!is_measured_ || !gateway.has_ffmpeg || !gateway.cameras) continue;
-      for (const std::string& name : *gateway.cameras) {
+      if (!gateway.has_ffmpeg) continue;
+      for (const std::string& name : gateway.cameras) {
         if (!cameras.contains(name)) continue;
-        if (is_bounded_ && gateway.memory && gateway.memory->refused.contains(name)) {
+        if (gateway.memory.refused.contains(name)) {
           refusers_.emplace(name, id);
         } else {
           readers_[name].push_back(id);
         }
       }
-      if (!gateway.memory) continue;
-      for (const auto& [name, mb] : gateway.memory->needs_mb) {
+      for (const auto& [name, mb] : gateway.memory.needs_mb) {
         needs_mb_[name] = std::max(needs_mb_[name], mb);
       }
-      spare_mb_[id] = gateway.memory->limit_mb;
+      spare_mb_[id] = gateway.memory.limit_mb;
     }
     double total = 0;
     for (const auto& [name, cost] : costs_) total += cost;
     mean_cost_ = costs_.empty() ? 1 : total / static_cast<double>(costs_.size());
     for (const auto& [id, gateway] : gateways_) {
       all_.push_back(id);
-      load_[id] = is_measured_ && gateway.is_on_hub ? mean_cost_ : 0;
+      load_[id] = gateway.is_on_hub ? mean_cost_ : 0;
     }
   }
 
@@ -69,7 +63,7 @@ class Assigner {
         reporters[name] = refusers_.contains(name) ? refusers_[name] : best_of(all_, name);
       }
     }
-    while (is_measured_ && move_one()) {
+    while (move_one()) {
     }
     owners_.merge(reporters);
     return owners_;
@@ -85,7 +79,6 @@ class Assigner {
   }
 
   [[nodiscard]] std::vector<std::string> with_room_for(const std::string& name) const {
-    if (!is_bounded_) return all_;
     std::vector<std::string> ids;
     for (const auto& [id, mb] : spare_mb_) {
       if (gateways_.at(id).has_ffmpeg && need_of(name) <= mb) ids.push_back(id);
@@ -98,7 +91,7 @@ class Assigner {
                                     const std::string& name) const {
     return std::ranges::min(ids, {}, [&](const std::string& id) {
       const Gateway& gateway = gateways_.at(id);
-      return std::tuple(!gateway.has_ffmpeg, load_.at(id), is_measured_ && gateway.is_on_hub,
+      return std::tuple(!gateway.has_ffmpeg, load_.at(id), gateway.is_on_hub,
                         digest_of(name + "/" + id));
     });
   }
@@ -129,8 +122,6 @@ class Assigner {
   const std::map<std::string, Camera>& cameras_;
   const Gateways gateways_;
   Costs costs_;
-  bool is_measured_ = false;
-  bool is_bounded_ = false;  // Memory counts only if no gateway ignores it.
   std::vector<std::string> all_;
   std::map<std::string, std::vector<std::string>> readers_;  // By camera.
   std::map<std::string, std::string> refusers_;              // By camera.

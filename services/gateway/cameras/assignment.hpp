@@ -1,7 +1,6 @@
 // Every gateway computes the same assignment, so they need no coordinator.
 #pragma once
 
-#include <optional>
 #include <set>
 
 #include "services/gateway/cameras/memory_budget.hpp"
@@ -19,9 +18,8 @@ struct Gateway {
   };
   bool has_ffmpeg = false;
   bool is_on_hub = false;
-  // The cameras that it reads. Releases before 0.4.0 omit this.
-  std::optional<std::set<std::string>> cameras = {};
-  std::optional<Memory> memory = {};  // Releases up to 0.4.0 omit this.
+  std::set<std::string> cameras = {};  // Those that it reads.
+  Memory memory = {};
 };
 using Gateways = std::map<std::string, Gateway>;
 

@@ -130,10 +130,9 @@ bool DecodeBudget::may_recover(const Window& window, bool is_left_behind, Millis
   const Milliseconds pause = (is_busy ? kWindow : kRecoveryTrial) * (1 << failed_recoveries_);
   if (decoding_ == Decoding::all_frames || now - changed_at_ < pause) return false;
   if (is_busy && is_left_behind) return true;
-  if (!idle_share_) return window.submitted >= window.wanted;
   // The hub leaves slow workers idle even while cameras wait. One offer may still be open.
   if (has_only_key_frames(decoding_) && window.submitted + 1 < window.wanted) return false;
-  return std::min(*idle_share_, window.least_idle_share) >= kMinIdleShare;
+  return std::min(idle_share_, window.least_idle_share) >= kMinIdleShare;
 }
 
 void DecodeBudget::change_to(Decoding decoding, Milliseconds now) {

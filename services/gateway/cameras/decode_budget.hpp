@@ -83,7 +83,7 @@ class DecodeBudget {
   int failed_recoveries_ = 0;
 
   Window window_;
-  std::optional<double> idle_share_;  // A hub before 0.4.0 does not report it.
+  double idle_share_ = 0;  // As the latest permit has reported it.
   int cost_ = 0;
 
   std::optional<std::pair<double, Milliseconds>> last_frame_;  // Its time, and its arrival.

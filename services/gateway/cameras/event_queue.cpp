@@ -22,7 +22,6 @@ constexpr Milliseconds kUnreportedFailure{10'000};  // A change of leader takes 
 constexpr Milliseconds kLossMemory = std::chrono::minutes(10);
 constexpr const char* kTooSlow = "the hub did not store them in time; check its disk and its load";
 constexpr const char* kDiskFailed = "the hub cannot write to its disk; free some space there";
-constexpr const char* kOldHub = "a hub before 0.4.0 could not store them";
 
 std::size_t bytes_of(const protocol::PutEvents& batch) {
   std::size_t bytes = batch.scene.size();
@@ -42,10 +41,10 @@ std::string events_text(std::size_t count) {
 
 void EventQueue::push(protocol::PutEvents batch, Milliseconds now) {
   while (batches_.size() == kMaxQueuedBatches || bytes_ >= kMaxQueuedBytes) {
-    drop_oldest(!hub_has_history_ ? kOldHub : report_failure_at_ ? why_failed_ : kTooSlow, now);
+    drop_oldest(report_failure_at_ ? why_failed_ : kTooSlow, now);
   }
   if (bytes_ >= kMaxQueuedBytes / 2) drop_thumbnails(batch);
-  const bool is_delayed = hub_takes_several_cameras_ && busy_until_ > now + kQuietBurst;
+  const bool is_delayed = busy_until_ > now + kQuietBurst;
   busy_until_ = std::min(std::max(busy_until_, now) + std::ssize(batch.events) * kQuietInterval,
                          now + 2 * kQuietBurst);
   bytes_ += bytes_of(batch);
@@ -92,8 +91,7 @@ protocol::PutEvents EventQueue::next_request() {
   batches_in_request_ = 0;
   for (const Batch& batch : batches_) {
     bytes += bytes_of(batch.put);
-    const bool fits = bytes <= kMaxRequestBytes && !batches_.front().is_sent_alone &&
-                      (hub_takes_several_cameras_ || scenes.contains(batch.put.camera));
+    const bool fits = bytes <= kMaxRequestBytes && !batches_.front().is_sent_alone;
     if (!fits && batches_in_request_ > 0) break;
     request.events.insert(request.events.end(), batch.put.events.begin(), batch.put.events.end());
     scenes[batch.put.camera] = batch.put.scene;
@@ -104,17 +102,12 @@ protocol::PutEvents EventQueue::next_request() {
     request.camera.append(separator).append(camera);
     request.scene.append(separator).append(scene);
   }
-  request_has_several_cameras_ = scenes.size() > 1;
   return request;
 }
 
-bool EventQueue::finish(const Result<bool>& reply, Milliseconds now) {
-  hub_has_history_ = true;
+bool EventQueue::finish(const Status& reply, Milliseconds now) {
   if (reply.ok()) {
     report_failure_at_.reset();
-    hub_takes_several_cameras_ = *reply;
-    // A hub of 0.4.0 has stored the events, but it needs each camera's scene separately.
-    if (request_has_several_cameras_ && !hub_takes_several_cameras_) return true;
     for (std::size_t i = 0; i < batches_in_request_; ++i) pop();
     return true;
   }
@@ -139,14 +132,12 @@ bool EventQueue::finish(const Result<bool>& reply, Milliseconds now) {
   return false;
 }
 
-void EventQueue::wait_for_hub(bool has_history, Milliseconds now) {
-  hub_has_history_ = has_history;
+void EventQueue::wait_for_hub(Milliseconds now) {
   retry_at_ = now + kRetryPause;
   report_failure_at_.reset();
 }
 
 std::string EventQueue::problem(Milliseconds now) const {
-  if (!hub_has_history_) return "";
   const bool is_failing = report_failure_at_ && now >= *report_failure_at_ && events_ > 0;
   const bool has_lost = now < reported_until_;
   if (!is_failing) {

@@ -26,11 +26,10 @@ class EventQueue {
   [[nodiscard]] std::optional<Milliseconds> due() const;
   // Merges the oldest batches. REQUIRES: !empty(), and finish() follows before the next push().
   protocol::PutEvents next_request();
-  // Takes the hub's reply, which says whether it accepts several cameras in one request. Returns
-  // false if the request must be repeated later.
-  bool finish(const Result<bool>& reply, Milliseconds now);
-  // Postpones the next request, because the hub is offline or too old. That is not a problem here.
-  void wait_for_hub(bool has_history, Milliseconds now);
+  // Takes the hub's reply. Returns false if the request must be repeated later.
+  bool finish(const Status& reply, Milliseconds now);
+  // Postpones the next request, because the hub is offline. That is not a problem here.
+  void wait_for_hub(Milliseconds now);
 
   // Describes the events that the hub fails to store, and the losses until there has been none for
   // ten minutes. Otherwise it is empty.
@@ -52,9 +51,6 @@ class EventQueue {
   Milliseconds busy_until_{0};  // Each event extends it.
 
   std::size_t batches_in_request_ = 0;
-  bool request_has_several_cameras_ = false;
-  bool hub_takes_several_cameras_ = false;
-  bool hub_has_history_ = true;
   Milliseconds retry_at_{0};
   std::optional<Milliseconds> report_failure_at_;
   std::string why_failed_;

@@ -78,7 +78,7 @@ Blob fit_for_bridge(const Blob& jpeg) {
 
 Feed::Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> webhook,
            const Options& options, Camera camera, Admission admission,
-           const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers)
+           const home_assistant::Settings& sensors)
     : client_(client),
       recorder_(recorder),
       webhook_(std::move(webhook)),
@@ -87,7 +87,6 @@ Feed::Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> 
       created_at_(steady_now()),
       timeout_(options.camera_timeout_ms + std::llround(1000 / camera_.fps)),
       recheck_prefix_(kRecheckJobs + client::random_name() + "-"),
-      hub_takes_offers_(hub_takes_offers),
       monitor_(camera_, options.id, sensors, client::random_name() + "-"),
       sampler_(camera_, client::random_name() + "-"),
       budget_(random_number()) {
@@ -270,7 +269,7 @@ void Feed::follow_stills(const std::stop_token& stop) {
     const auto still = reader.next();
     std::unique_lock lock(mutex_);
     if (still) step(*still);
-    if (!still || std::holds_alternative<Monitor::SourceFailed>(*still))
+    if (!still)
       std::condition_variable_any().wait_for(lock, stop, kPollPeriod, [] { return false; });
   }
 }
@@ -341,8 +340,7 @@ void Feed::on_frame(video::Frame frame, double cpu_s, bool has_budget) {
   // A slow link drops frames instead of delaying them.
   const bool is_online = client_.is_hub_online();
   const auto hub = !is_online || client_.is_queued(last_job_) ? Sampler::Hub::unreachable
-                   : hub_takes_offers_                        ? Sampler::Hub::with_offers
-                                                              : Sampler::Hub::without_offers;
+                                                              : Sampler::Hub::reachable;
   captured_s_ = frame.captured_s;
   sampler_.set_focus(monitor_.focus(captured_s_));
   const Sampler::Effects effects =

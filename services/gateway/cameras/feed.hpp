@@ -22,7 +22,7 @@ class Feed {
   // Unless the camera is admitted, the feed only reports its state. `webhook` may be null.
   Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> webhook,
        const Options& options, Camera camera, Admission admission,
-       const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers);
+       const home_assistant::Settings& sensors);
   ~Feed();
   Feed(const Feed&) = delete;
   Feed& operator=(const Feed&) = delete;
@@ -71,7 +71,6 @@ class Feed {
   const Milliseconds created_at_;
   const Milliseconds timeout_;
   const std::string recheck_prefix_;
-  const std::atomic<bool>& hub_takes_offers_;
   std::mutex mutex_;  // Guards the next nine.
   Monitor monitor_;
   Sampler sampler_;

@@ -48,19 +48,13 @@ std::int64_t camera_memory_mb(const Options& options) {
   return default_camera_memory(runtime::memory_limit_bytes(), machine) >> 20;
 }
 
-std::optional<Gateway::Memory> memory_in(const Json& heartbeat) {
-  if (!heartbeat.contains("memory")) return std::nullopt;
-  try {
-    const Json& json = heartbeat["memory"];
-    Gateway::Memory memory{json.at("limit_mb").get<std::uint32_t>()};
-    for (const auto& [name, mb] : json.at("needs_mb").items()) {
-      memory.needs_mb[name] = mb.get<std::uint32_t>();
-    }
-    json.at("refused").get_to(memory.refused);
-    return memory;
-  } catch (const Json::exception&) {
-    return std::nullopt;
+Gateway::Memory memory_from(const Json& json) {
+  Gateway::Memory memory{json.at("limit_mb").get<std::uint32_t>()};
+  for (const auto& [name, mb] : json.at("needs_mb").items()) {
+    memory.needs_mb[name] = mb.get<std::uint32_t>();
   }
+  json.at("refused").get_to(memory.refused);
+  return memory;
 }
 
 }  // namespace
@@ -96,23 +90,20 @@ void Fleet::receive(const bus::Message& message) {
   }
 }
 
-void Fleet::take_heartbeat(const std::string& sender, const Json& json) {
+void Fleet::take_heartbeat(const std::string& sender, const Json& json) try {
   if (!is_valid_name(text_in(json, "id"))) {
     heartbeats_.erase(sender);
     return;
   }
-  Gateway gateway{json.value("ffmpeg", Json()) == true, json.value("hub", Json()) == true};
-  gateway.memory = memory_in(json);
-  if (json.contains("cameras") && json["cameras"].is_object()) {
-    auto& names = gateway.cameras.emplace();
-    for (const auto& [name, value] : json["cameras"].items()) {
-      names.insert(name);
-      const int cost = value.is_number_unsigned() ? value.get<int>() : 0;
-      if (cost > 0 && records_.cameras.contains(name)) costs_[name] = cost;
-    }
+  Gateway gateway{json.at("ffmpeg"), json.at("hub"), {}, memory_from(json.at("memory"))};
+  for (const auto& [name, cost] : json.at("cameras").get<Costs>()) {
+    gateway.cameras.insert(name);
+    if (cost > 0 && records_.cameras.contains(name)) costs_[name] = cost;
   }
   if (heartbeats_[sender].gateway.cameras != gateway.cameras) schedule_history_checks();
   heartbeats_[sender] = {text_in(json, "id"), std::move(gateway), runtime::now().steady};
+} catch (const Json::exception&) {
+  heartbeats_.erase(sender);
 }
 
 std::optional<Json> Fleet::due_heartbeat(const Records& records) {
@@ -136,7 +127,6 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
                  {"hub", !machine.empty() && records.hub_machine == machine},
                  {"cameras", cameras},
                  {"memory", memory},
-                 {"stills", true},
                  {"health", {{"cameras", health}}}};
   const Milliseconds now = runtime::now().steady;
   if (heartbeat == sent_heartbeat_ && now < heartbeat_due_) return std::nullopt;
@@ -178,14 +168,13 @@ void Fleet::reconnected() {
 }
 
 void Fleet::update(const Records& records) {
-  hub_takes_offers_ = records.hub_takes_offers;
-  recorder_.configure(records.hub_keeps_events, records.hub_keeps_event_pictures);
+  recorder_.set_has_pictures(records.hub_keeps_event_pictures);
   reconcile(records);
   protocol::CameraReport report{.worker = WorkerId(options_.id)};
   tick_feeds(records, report);
-  if (records.hub_keeps_events) check_history();
+  check_history();
   const bool is_urgent = std::exchange(saturated_, report.saturated) != report.saturated;
-  if (feeds_.empty() || !hub_takes_offers_) return;
+  if (feeds_.empty()) return;
   if (!is_urgent && runtime::now().steady < report_at_) return;
   report_at_ = runtime::now().steady + kReportPeriod;
   client_.notify(report);
@@ -193,8 +182,7 @@ void Fleet::update(const Records& records) {
 
 // Returns this gateway's cameras. REQUIRES: mutex_.
 std::map<std::string, Admission> Fleet::admit(const Records& records) {
-  Gateways gateways{
-      {options_.id, {.cameras = std::set<std::string>(), .memory = Gateway::Memory()}}};
+  Gateways gateways{{options_.id, Gateway()}};
   for (const auto& [sender, heartbeat] : heartbeats_) gateways[heartbeat.id] = heartbeat.gateway;
   for (auto& [name, feed] : feeds_) {
     if (const auto mb = feed.memory_mb()) memory_.measure(feed.camera(), *mb);
@@ -242,7 +230,7 @@ void Fleet::reconcile(const Records& records) {
     const bool is_removed = kept == records.cameras.end();
     if (!is_removed && !own.contains(name)) continue;
     // A standby hub with another store has not removed it.
-    if (is_removed && records.own_cameras && !records.own_cameras->contains(name)) continue;
+    if (is_removed && !records.own_cameras.contains(name)) continue;
     for (auto& message : is_removed ? Monitor::removal(camera, records_.sensors)
                                     : Monitor::change(camera, kept->second, records_.sensors)) {
       (void)client_.publish(std::move(message));
@@ -264,7 +252,7 @@ void Fleet::reconcile(const Records& records) {
       webhook = url.empty() ? nullptr : std::make_shared<Webhook>(url);
     }
     feeds_.try_emplace(name, client_, recorder_, webhook, options_, camera, admission,
-                       records.sensors, hub_takes_offers_);
+                       records.sensors);
   }
   if (records.home_assistant_births != records_.home_assistant_births) {
     for (auto& [name, feed] : feeds_) feed.rediscover();
@@ -273,7 +261,7 @@ void Fleet::reconcile(const Records& records) {
     for (const auto& key : records.unreadable)
       runtime::log_error("record.damaged", {{"record", key}});
   }
-  if (records.revision.empty() || records.revision != records_.revision) records_ = records;
+  if (records.revision != records_.revision) records_ = records;
 }
 
 void Fleet::schedule_history_checks() {
@@ -287,8 +275,7 @@ Feed* Fleet::next_history_check() {
   for (auto& entry : feeds_) {
     const std::string& name = entry.first;
     const auto also_reads_it = [&](const auto& one) {
-      const auto& cameras = one.second.gateway.cameras;
-      return one.second.id != options_.id && cameras && cameras->contains(name);
+      return one.second.id != options_.id && one.second.gateway.cameras.contains(name);
     };
     if (checked_histories_.contains(name) || entry.second.health()["state"] != "online" ||
         std::ranges::any_of(heartbeats_, also_reads_it)) {
@@ -305,13 +292,13 @@ void Fleet::check_history() {
   Feed* feed = next_history_check();
   if (feed == nullptr) return;
   const std::string& name = feed->camera().name;
-  const auto reply = client_.request(protocol::Query{0, "events", name}, kHistoryTimeout);
+  auto page = reply::ask<reply::EventPage>(client_, name, kHistoryTimeout);
   const std::lock_guard lock(mutex_);
-  if (!reply || !reply->contains("events")) {
+  if (!page) {
     checked_histories_.erase(name);
     history_check_at_ = runtime::now().steady + kHistoryDelay;
   } else if (checked_histories_.contains(name)) {  // No gateway has come or gone meanwhile.
-    feed->on_history(reply->at("events"));
+    feed->on_history(std::move(page->events));
   }
 }
 

@@ -45,7 +45,6 @@ class Fleet {
   const Options& options_;
   Recorder recorder_;
   MemoryBudget memory_;
-  std::atomic<bool> hub_takes_offers_ = false;
   Milliseconds report_at_{0};
   std::uint32_t saturated_ = 0;
   std::set<std::string> large_cameras_;  // Their models have windows or second models.

@@ -35,12 +35,6 @@ void make_thumbnails(std::vector<protocol::PutEvents::Event>& events) {
 Recorder::Recorder(client::Client& client)
     : client_(client), thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
-void Recorder::configure(bool has_history, bool has_pictures) {
-  has_history_ = has_history;
-  // The events that wait for a newer hub keep their thumbnails.
-  if (has_history) has_pictures_ = has_pictures;
-}
-
 void Recorder::add(protocol::PutEvents batch) {
   const std::lock_guard lock(mutex_);
   std::size_t room = has_pictures_ && added_.size() < kMaxWaitingFrames ? kMaxPicturesPerBatch : 0;
@@ -71,7 +65,7 @@ std::string Recorder::scene_of(const std::string& camera, const std::stop_token&
   if (auto scene = queue_.scene_of(camera)) return std::move(*scene);
   lock.unlock();
   // Results matter more than not repeating an event, so this gives up on a slow hub.
-  for (int tries = 2; tries > 0 && has_history_ && !stop.stop_requested();) {
+  for (int tries = 2; tries > 0 && !stop.stop_requested();) {
     if (!client_.is_hub_online()) {
       std::this_thread::sleep_for(Milliseconds(100));
     } else if (const auto reply =
@@ -101,16 +95,15 @@ bool Recorder::send(Lock& lock) {
   lock.unlock();
   const bool is_online = client_.is_hub_online();
   lock.lock();
-  if (!is_online || !has_history_) {
-    queue_.wait_for_hub(has_history_, runtime::now().steady);
+  if (!is_online) {
+    queue_.wait_for_hub(runtime::now().steady);
     return false;
   }
   protocol::PutEvents request = queue_.next_request();
   lock.unlock();
   const auto reply = client_.request(std::move(request), kHubTimeout);
   lock.lock();
-  return queue_.finish(reply ? Result<bool>(reply->contains("several_cameras")) : reply.error(),
-                       runtime::now().steady);
+  return queue_.finish(reply ? Status() : reply.error(), runtime::now().steady);
 }
 
 void Recorder::run(const std::stop_token& stop) {

@@ -20,8 +20,8 @@ class Recorder {
   void flush();
   // The camera's latest scene, or "". It waits until the hub is online, or `stop` is requested.
   std::string scene_of(const std::string& camera, const std::stop_token& stop);
-  // Whether the hub has a history, and whether that has pictures.
-  void configure(bool has_history, bool has_pictures);
+  // Whether the hub's history has pictures.
+  void set_has_pictures(bool has_pictures) { has_pictures_ = has_pictures; }
   // Describes the events that cannot be stored or were recently lost, or is empty.
   [[nodiscard]] std::string problem() const;
 
@@ -34,7 +34,6 @@ class Recorder {
   bool send(Lock& lock);
 
   client::Client& client_;
-  std::atomic<bool> has_history_ = false;
   std::atomic<bool> has_pictures_ = false;
   mutable std::mutex mutex_;  // Guards the next four.
   std::condition_variable_any changed_;

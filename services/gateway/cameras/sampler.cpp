@@ -15,7 +15,6 @@ constexpr Milliseconds kPromptPermit{50};
 constexpr double kAmpleIdleShare = 0.25;
 constexpr Milliseconds kPermitLifetime{1000};
 constexpr Milliseconds kPendingLifetime{30'000};
-constexpr std::ptrdiff_t kMaxPendingFrames = 8;
 constexpr std::size_t kMaxOverdueFrames = 16;
 
 // Leaves out what is outside the frame.
@@ -44,17 +43,17 @@ Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now
   Effects effects{
       .is_wanted = is_new || now - refreshed_at_ >= kRefreshInterval,
       .reuse = !is_new && reference_ && std::ranges::all_of(pending_, &Pending::is_refresh)};
-  effects.is_urgent = is_needed && hub == Hub::with_offers && now >= urgent_until_;
+  effects.is_urgent = is_needed && hub == Hub::reachable && now >= urgent_until_;
   if (effects.is_urgent) urgent_until_ = now + kUrgentInterval;
   if (!effects.is_wanted) {
     skipped_s_ = frame_.captured_s;
     return effects;
   }
-  const bool is_permitted = hub == Hub::with_offers && now < permitted_until_ && pending_.empty();
-  if (is_permitted || (hub == Hub::without_offers && may_send_without_permit(now))) {
+  if (hub == Hub::unreachable) return effects;
+  if (now < permitted_until_ && pending_.empty()) {
     effects.submit = submit(now);
     effects.reuse = false;
-  } else if (hub == Hub::with_offers && (!offered_at_ || now - *offered_at_ >= kResendInterval)) {
+  } else if (!offered_at_ || now - *offered_at_ >= kResendInterval) {
     offered_at_ = now;
     permitted_until_ = Milliseconds(0);
     effects.offer = std::min(period, kPendingLifetime);
@@ -75,12 +74,7 @@ Sampler::Effects Sampler::on_permit(Milliseconds now, double idle_share) {
 std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, protocol::JobState state,
                                                  Milliseconds now) {
   if (state != protocol::JobState::done) permitted_until_ = Milliseconds(0);
-  if (state == protocol::JobState::superseded) {
-    paused_until_ = now + kResendInterval;
-  } else {
-    paused_until_ = now;
-    reference_.reset();
-  }
+  if (state != protocol::JobState::superseded) reference_.reset();
   if (const auto late = std::ranges::find(overdue_, job, &Sent::job); late != overdue_.end()) {
     Sent sent = std::move(*late);
     overdue_.erase(state == protocol::JobState::done ? overdue_.begin() : late, late + 1);
@@ -105,7 +99,7 @@ std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, protocol::Job
 void Sampler::reset() {
   while (!pending_.empty()) give_up_oldest();
   offered_at_.reset();
-  paused_until_ = permitted_until_ = Milliseconds(0);
+  permitted_until_ = Milliseconds(0);
 }
 
 void Sampler::give_up_oldest() {
@@ -132,12 +126,6 @@ Areas Sampler::active_areas() const {
   if (reference_) add_changes(*reference_);
   for (const Pending& one : pending_) add_changes(one.thumbnail);
   return areas;
-}
-
-// A hub before 0.4.0 shows that it is busy only by superseding frames, or by not replying.
-bool Sampler::may_send_without_permit(Milliseconds now) const {
-  const auto is_recent = [now](const Pending& one) { return now - one.at < kResendInterval; };
-  return now >= paused_until_ && std::ranges::count_if(pending_, is_recent) < kMaxPendingFrames;
 }
 
 std::optional<Sampler::Sent> Sampler::submit(Milliseconds now) {

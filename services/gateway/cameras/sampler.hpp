@@ -16,7 +16,7 @@ namespace hyps::gateway {
 
 class Sampler {
  public:
-  enum class Hub : std::uint8_t { unreachable, without_offers, with_offers };
+  enum class Hub : std::uint8_t { unreachable, reachable };
   struct Sent {
     JobId job;
     Blob jpeg;
@@ -58,7 +58,6 @@ class Sampler {
   };
   void give_up_oldest();
   [[nodiscard]] bool shows_change() const;
-  [[nodiscard]] bool may_send_without_permit(Milliseconds now) const;
   [[nodiscard]] Areas active_areas() const;
   std::optional<Sent> submit(Milliseconds now);
 
@@ -77,7 +76,6 @@ class Sampler {
   Milliseconds refreshed_at_{0};  // When the latest frame that is not partial was sent.
   std::optional<Milliseconds> offered_at_;
   Milliseconds permitted_until_{0};  // Until then, frames need no offer.
-  Milliseconds paused_until_{0};
   Milliseconds urgent_until_{0};
 };
 

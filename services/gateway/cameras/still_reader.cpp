@@ -27,12 +27,9 @@ Blob to_frame(reply::Still& still, int max_side) {
 
 }  // namespace
 
-std::optional<Monitor::Event> StillReader::next() {
+std::optional<Monitor::Outcome> StillReader::next() {
   if (!client_.is_hub_online()) return std::nullopt;
   auto still = reply::ask<reply::Still>(client_, camera_.name + "/" + job_, Milliseconds(2000));
-  const bool is_too_old = !still && still.error().kind == ErrorKind::invalid;
-  const std::string problem = is_too_old ? "the hub forwards no images; upgrade it to 0.6.0" : "";
-  if (std::exchange(problem_, problem) != problem) return Monitor::SourceFailed{problem};
   if (!still || !still->outcome.is_object()) return std::nullopt;
   job_ = text_in(still->outcome, "job");
   const Now now = runtime::now();

@@ -10,14 +10,13 @@ class StillReader {
  public:
   StillReader(client::Client& client, const Camera& camera) : client_(client), camera_(camera) {}
 
-  // Returns the next outcome, or a change of the source's problem, or nothing.
-  std::optional<Monitor::Event> next();
+  // Returns the next outcome, if there is one.
+  std::optional<Monitor::Outcome> next();
 
  private:
   client::Client& client_;
   const Camera& camera_;
   std::string job_;  // The hub drops a still once the next query names its job.
-  std::string problem_;
   double captured_s_ = 0;
 };
 

@@ -84,7 +84,7 @@ http::Reply Api::relay_websocket(const http::Request& request) {
   const Status trusted = check_websocket_origin(request, options_.dashboard_origins);
   // The broker's proxy may not know this gateway's dashboard_origins.
   if (trusted) reply.headers["Origin"] = "";
-  // Without a password, nothing else keeps another site's page from an older broker.
+  // Without a password, nothing else keeps another site's page from a broker without the proxy.
   return trusted || options_.requires_key() ? reply : error_reply(403, trusted.error().message);
 }
 

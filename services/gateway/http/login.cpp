@@ -58,10 +58,8 @@ Result<std::string> request_as(const runtime::BrokerConfig& broker,
 
 Result<std::string> change_camera(const runtime::BrokerConfig& broker, const CameraChange& change) {
   HYPS_TRY(const auto client, connect_user(broker, {}));
-  const auto report = change({*client, std::bind_front(connect_user, broker)});
-  if (report) return report->summary + "\n" + report->notes;
-  // The user is an operator, so "upgrade the hub" must not look like a refusal.
-  return client::is_refusal(report.error()) ? invalid(report.error().message) : report.error();
+  HYPS_TRY(const auto report, change({*client, std::bind_front(connect_user, broker)}));
+  return report.summary + "\n" + report.notes;
 }
 
 }  // namespace hyps::gateway

@@ -32,9 +32,7 @@ bus::Tls own_files(const runtime::BrokerConfig& broker) {
 
 // All gateways use the hub's clock, so they agree on the age of a session.
 std::int64_t cluster_unix_ms(const Logins& logins) {
-  const auto now = runtime::now();
-  return logins.hub_clock_offset_ms ? now.steady.count() + *logins.hub_clock_offset_ms
-                                    : now.unix_ms;
+  return runtime::now().steady.count() + logins.hub_clock_offset_ms;
 }
 
 }  // namespace

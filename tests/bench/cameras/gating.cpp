@@ -29,7 +29,7 @@ Gated replay_gated(const std::string& video, double fps,
       sampler.on_outcome(running.front().first, protocol::JobState::done, now);
     }
     const bool verdict = verdict_of(Blob::of(image::to_jpeg(frame->image).value()));
-    sampler.on_frame(*frame, Sampler::Hub::with_offers, now);
+    sampler.on_frame(*frame, Sampler::Hub::reachable, now);
     if (const auto sent = sampler.on_permit(now).submit) {
       running.emplace_back(sent->job, now + kLatency);
       held = verdict;

@@ -56,7 +56,7 @@ class ReplayedCamera {
     const Milliseconds now(std::llround(1000 * frame.time_s));
     deliver_results(now);
     const auto effects =
-        sampler_.on_frame(frame, gateway::Sampler::Hub::with_offers, now, monitor_.needs_frames());
+        sampler_.on_frame(frame, gateway::Sampler::Hub::reachable, now, monitor_.needs_frames());
     step(gateway::Monitor::Frame{frame.time_s, effects.reuse, now.count(), frame.time_s}, now);
     if (auto sent = sampler_.on_permit(now).submit) {
       running_.push_back({sent->job, now + Milliseconds(500), {result, sent}});

@@ -84,9 +84,8 @@ TEST(Watch, ShowsAllColumnsOnALargeScreen) {
 TEST(InferTable, KeepsItsColumnsWhileRowsArrive) {
   ResultPrinter printer(false, 0);
   const auto add = [&](const std::string& image, const char* label, int ms) {
-    reply::Outcome outcome{.job = "the-job", .state = protocol::JobState::done, .latency_ms = ms};
-    printer.add({{"image", image}, {"top", {{{"id", 1}, {"label", label}, {"score", 0.5}}}}},
-                outcome);
+    printer.add({{"top", {{{"id", 1}, {"label", label}, {"score", 0.5}}}}},
+                {{.job = "the-job", .state = protocol::JobState::done, .latency_ms = ms}, image});
   };
   printer.expect_name(std::string_view("a-longer-name.jpg").size());
   testing::internal::CaptureStdout();

@@ -18,7 +18,7 @@ TEST(ResultFile, AFileThatIsCutAtAnyByteIsCompletedExactly) {
       if (!file) return file.error().message;
       for (const char* image : {"a,\"b\nc\".jpg", "=1", "\xff", "\xfe", "\\xfe", "./=1"}) {
         EXPECT_TRUE(!file->claim(image) ||
-                    file->append({{"image", image}}, {.state = protocol::JobState::done}));
+                    file->append({{"image", image}}, {{.state = protocol::JobState::done}, image}));
       }
       return std::string(read_file(path, 1U << 20U)->text());
     };
@@ -52,7 +52,7 @@ class SavedForms : public testing::Test {
     auto file = ResultFile::open(path, "settings");
     for (const std::string& image : file ? images : Texts())
       EXPECT_TRUE(!file->claim(image) ||
-                  file->append({{"image", image}}, {.state = protocol::JobState::done}));
+                  file->append({{"image", image}}, {{.state = protocol::JobState::done}, image}));
     const std::string after(read_file(path, 1U << 20U)->text());
     EXPECT_TRUE(after.starts_with(text)) << "Rows were dropped from " << text;
     return file ? after : file.error().message;
@@ -102,7 +102,7 @@ class ChangedPhotos : public testing::Test {
     auto file = ResultFile::open(path_, "settings");
     const bool is_wanted = !file->is_current(photo) && file->claim(photo, *read_file(photo, 100));
     EXPECT_TRUE(!is_wanted ||
-                file->append({{"image", photo}}, {.state = protocol::JobState::done}));
+                file->append({{"image", photo}}, {{.state = protocol::JobState::done}, photo}));
     EXPECT_TRUE(!drops_rows || file->drop_replaced_rows());
     return is_wanted;
   }

@@ -6,18 +6,25 @@
 namespace hyps::reply {
 namespace {
 
-// Each event has a kind, a partition, a worker and a detail, and comes 10 ms after the previous
-// one.
-std::string explained(const std::vector<std::array<std::string, 4>>& events) {
+struct Step {
+  std::string kind, partition{}, worker{}, detail{};
+  Texts agree{}, differ{};
+  std::string taken_from{};
+};
+
+// Each event comes 10 ms after the previous one.
+std::string explained(const std::vector<Step>& steps) {
   JobDetails job;
-  for (const auto& [kind, partition, worker, detail] : events) {
-    job.timeline.push_back({.event = enum_named<protocol::EventKind>(kind),
-                            .partition = partition,
-                            .worker = worker,
-                            .detail = detail,
+  for (const Step& step : steps) {
+    job.timeline.push_back({.event = enum_named<protocol::EventKind>(step.kind),
+                            .partition = step.partition,
+                            .worker = step.worker,
+                            .detail = step.detail,
                             .ms = 10 * std::ssize(job.timeline),
-                            .compute_ms = 7});
-    job.timeline.back().upgrade();
+                            .compute_ms = 7,
+                            .agree = step.agree,
+                            .differ = step.differ,
+                            .taken_from = step.taken_from});
   }
   explain(job, job.timeline);
   std::string text;
@@ -46,16 +53,16 @@ TEST(Story, ALateDissentIsNoSuccess) {
   EXPECT_EQ(explained({{"started", "v01", "w1"},
                        {"started", "v01", "w2"},
                        {"started", "v01", "w3"},
-                       {"vote", "v01", "", "w1, w2 agree"},
+                       {"vote", "v01", "", "", {"w1", "w2"}},
                        {"stored", "v01", "w1"},
-                       {"vote", "v01", "", "w1, w2 agree; w3 differs"}}),
+                       {"vote", "v01", "", "", {"w1", "w2"}, {"w3"}}}),
             "v01 w1 0-40 checkpointed\nv01 w2 10-30 agreed\nv01 w3 20-40 outvoted by w1 and w2\nw3 "
             "computed v01 wrongly, and was outvoted.");
 }
 
 TEST(Story, AStolenTaskAndASpeculativeCopyAreNoFailures) {
   EXPECT_EQ(explained({{"started", "v01", "w1"},
-                       {"started", "v01", "w2", "taken from w1, where it was queued"},
+                       {"started", "v01", "w2", "", {}, {}, "w1"},
                        {"started", "v01", "w3"},
                        {"stored", "v01", "w3"}}),
             "v01 w2 10-30 no result used\nv01 w3 20-30 checkpointed\n");

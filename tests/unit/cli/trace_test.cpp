@@ -70,7 +70,7 @@ TEST(Trace, AStoredPartitionHasItsStages) {
   expect_nested(trace);
 }
 
-// Hubs of earlier releases tell how long it computed, and no more.
+// A job that an earlier release has stored says how long it computed, and no more.
 TEST(Trace, ATimelineOfAnEarlierReleaseWillDo) {
   json stored = at("v01", "w1");
   stored.update({{"compute_ms", 30}, {"load_ms", 0}});

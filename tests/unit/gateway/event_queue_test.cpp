@@ -19,10 +19,10 @@ class QueuedEvents : public testing::Test {
     const std::string number = std::to_string(++pushed_);
     queue_.push({0, camera, {{number, jpeg}}, number}, now_);
   }
-  void send_what_is_due(bool hub_takes_several_cameras = true) {
+  void send_what_is_due() {
     while (queue_.due().value_or(Milliseconds::max()) <= now_) {
       sent_.push_back(queue_.next_request());
-      ASSERT_TRUE(queue_.finish(hub_takes_several_cameras, now_));
+      ASSERT_TRUE(queue_.finish({}, now_));
     }
   }
   bool fail(ErrorKind kind) {
@@ -73,15 +73,12 @@ TEST_F(QueuedEvents, ABusySceneSharesOneSyncAmongItsEventsAndKeepsTheirOrder) {
   EXPECT_EQ(queue_.due(), now_);
 }
 
-TEST_F(QueuedEvents, AHubThatTakesOneCameraAtATimeGetsEveryScene) {
-  push();
-  send_what_is_due();
+TEST_F(QueuedEvents, ARequestHasTheLatestSceneOfEachCamera) {
   for (const char* camera : {"yard", "door", "door"}) push(camera);
-  send_what_is_due(false);
-  std::vector<std::string> scenes;
-  scenes.reserve(sent_.size());
-  for (const auto& request : sent_) scenes.push_back(request.camera + "=" + request.scene);
-  EXPECT_THAT(scenes, ElementsAre("door=1", "door\nyard=4\n2", "yard=2", "door=4"));
+  send_what_is_due();
+  ASSERT_EQ(sent_.size(), 1U);
+  EXPECT_EQ(sent_[0].camera, "door\nyard");
+  EXPECT_EQ(sent_[0].scene, "3\n1");
 }
 
 TEST_F(QueuedEvents, AMalformedBatchIsLostAlone) {
@@ -109,18 +106,17 @@ TEST_F(QueuedEvents, AFullDiskIsReportedAtOnceAndASlowHubAfterTenSeconds) {
   EXPECT_EQ(queue_.problem(now_), "");
 }
 
-TEST_F(QueuedEvents, TheLatestWaitForANewerHubWithoutAComplaint) {
+TEST_F(QueuedEvents, TheLatestWaitForAHubThatIsOffline) {
   for (int i = 0; i < 1500; ++i) {
     push();
-    queue_.wait_for_hub(/*has_history=*/false, now_);
+    queue_.wait_for_hub(now_);
   }
-  EXPECT_EQ(queue_.problem(now_), "");
   EXPECT_EQ(queue_.scene_of("door"), "1500");
   now_ += seconds(1);
   send_what_is_due();
   EXPECT_EQ(sent_events().size(), 1000U);
   EXPECT_EQ(sent_events().front(), 501);
-  EXPECT_THAT(queue_.problem(now_), HasSubstr("lacks 500 camera events: a hub before 0.4.0"));
+  EXPECT_THAT(queue_.problem(now_), HasSubstr("lacks 500 camera events: the hub"));
 }
 
 TEST_F(QueuedEvents, LossesAreReportedForTenMinutes) {

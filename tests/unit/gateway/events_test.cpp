@@ -141,7 +141,7 @@ TEST_F(CameraEvents, AnUnconfirmedTrackGetsFramesThatShowNoChange) {
   const video::Frame frame{{16, 16, false, Blob::of(std::string(16 * 16 * 3 / 2, 'x'))}};
   int computed = 0;
   for (int ms = 0; ms < 5000; ms += 200) {
-    sampler.on_frame(frame, Sampler::Hub::with_offers, Milliseconds(ms), monitor_.needs_frames());
+    sampler.on_frame(frame, Sampler::Hub::reachable, Milliseconds(ms), monitor_.needs_frames());
     if (const auto sent = sampler.on_permit(Milliseconds(ms)).submit) {
       sampler.on_outcome(sent->job, protocol::JobState::done, Milliseconds(ms));
       show(ms, "person");

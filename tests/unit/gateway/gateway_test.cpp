@@ -98,24 +98,32 @@ TEST(Video, LengthComesFromTheLog) {
   EXPECT_EQ(video::expected_frames("", 0), 0U);
 }
 
+using Names = std::set<std::string>;
+
+// It has memory for all cameras.
+Gateway large_gateway(bool is_on_hub = false, Names cameras = {}) {
+  return {true, is_on_hub, std::move(cameras), {.limit_mb = 1000}};
+}
+
 TEST(Assignment, SpreadsCamerasOverGatewaysWithFfmpeg) {
   std::map<std::string, Camera> cameras;
   for (const char* name : {"1", "2", "3", "4", "5", "6"}) cameras[name] = door();
   cameras["5"].gateway = cameras["6"].gateway = "a";
-  const auto owners =
-      assign(cameras, {{"a", {true}}, {"b", {true}}, {"c", {true}}, {"d", {false}}}, {});
+  const auto owners = assign(cameras,
+                             {{"a", large_gateway()},
+                              {"b", large_gateway()},
+                              {"c", large_gateway()},
+                              {"d", {.memory = {.limit_mb = 1000}}}},
+                             {});
   std::map<std::string, int> load;
   for (const auto& owner : owners) ++load[owner.second];
   EXPECT_EQ(load, (std::map<std::string, int>{{"a", 2}, {"b", 2}, {"c", 2}}));
   EXPECT_EQ(owners.at("6"), "a");
 }
 
-using Names = std::set<std::string>;
-
 TEST(Assignment, BalancesMeasuredCostsAndSparesTheHubsMachine) {
   std::map<std::string, Camera> cameras{{"1", door()}, {"2", door()}, {"3", door()}};
-  Gateways gateways{
-      {"hub", {true, true, Names()}}, {"a", {true, false, Names()}}, {"b", {true, false, Names()}}};
+  Gateways gateways{{"hub", large_gateway(true)}, {"a", large_gateway()}, {"b", large_gateway()}};
   for (const auto& [name, owner] : assign(cameras, gateways, {})) EXPECT_NE(owner, "hub");
   cameras["4K"] = door();
   gateways["a"].cameras = Names{"1", "4K"};
@@ -142,7 +150,7 @@ TEST(Assignment, SettlesFromAnyStateWithOneReaderPerCamera) {
       for (const auto& [name, camera] : cameras) {
         if (random.below(3) == 0) read.insert(name);
       }
-      gateways[id] = {true, id == "a", read};
+      gateways[id] = large_gateway(id == "a", read);
     }
     int changes = 0;
     for (int round = 0; round < 10; ++round) {
@@ -157,7 +165,7 @@ TEST(Assignment, SettlesFromAnyStateWithOneReaderPerCamera) {
     }
     EXPECT_EQ(changes, 0) << seed;
     std::size_t readers = 0;
-    for (const auto& [id, gateway] : gateways) readers += gateway.cameras.value_or(Names()).size();
+    for (const auto& [id, gateway] : gateways) readers += gateway.cameras.size();
     EXPECT_EQ(readers, cameras.size()) << seed;
   }
 }
@@ -228,7 +236,7 @@ TEST_F(Monitoring, EveryResultHasItsTimesAfterAReconnectOrALongWait) {
   const auto send_at = [&](int seconds) {
     video::Frame frame{{16, 16, false, Blob::of(std::string(16 * 16 * 3 / 2, 'x'))}, 1.0 * seconds};
     frame.captured_unix_ms = seconds;
-    sampler.on_frame(frame, Sampler::Hub::with_offers, std::chrono::seconds(seconds));
+    sampler.on_frame(frame, Sampler::Hub::reachable, std::chrono::seconds(seconds));
     return sampler.on_permit(std::chrono::seconds(seconds)).submit.value_or(Sampler::Sent()).job;
   };
   const JobId before_reconnect = send_at(1);

@@ -124,19 +124,6 @@ TEST_F(CameraMemory, OnlyAPinnedCameraDisplacesARunningOne) {
   EXPECT_THAT(with(Admission::refuse), testing::ElementsAre("running"));
 }
 
-TEST_F(CameraMemory, IsIgnoredInTheAssignmentWhileAnEarlierGatewayIsOnline) {
-  add_gateway("a", 40);
-  add_gateway("b", 100);
-  add_cameras(12, 32);
-  settle();
-  for (const Gateway& earlier : {Gateway{true}, Gateway{true, false, std::set<std::string>()}}) {
-    heartbeats_["old"] = earlier;
-    Gateways its_view = heartbeats_;
-    for (auto& [id, gateway] : its_view) gateway.memory.reset();
-    EXPECT_EQ(assign(cameras_, heartbeats_, costs_), assign(cameras_, its_view, costs_));
-  }
-}
-
 TEST_F(CameraMemory, SettlesWithNoCameraRefusedForWhichThereIsRoom) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     SCOPED_TRACE(seed);

@@ -61,7 +61,7 @@ TEST(Motion, IgnoresMasksAndAdaptsToTheDark) {
 
 class Sampling : public testing::Test {
  protected:
-  Sampler::Effects show(int x, Sampler::Hub hub = Sampler::Hub::with_offers) {
+  Sampler::Effects show(int x, Sampler::Hub hub = Sampler::Hub::reachable) {
     return sampler_.on_frame(scene(x), hub, now_ += 200ms);
   }
   JobId send(int x) {
@@ -111,7 +111,7 @@ TEST_F(Sampling, APromptPermitOfAnIdleClusterLastsASecondWhileResultsKeepUp) {
 
 TEST_F(Sampling, ACameraThatNeedsFramesIsUrgentOncePerSecond) {
   const auto is_urgent = [&](Milliseconds now, bool is_needed) {
-    return sampler_.on_frame(scene(0), Sampler::Hub::with_offers, now, is_needed).is_urgent;
+    return sampler_.on_frame(scene(0), Sampler::Hub::reachable, now, is_needed).is_urgent;
   };
   EXPECT_FALSE(is_urgent(1000ms, false));
   EXPECT_TRUE(is_urgent(1200ms, true));
@@ -146,17 +146,6 @@ TEST_F(Sampling, AChangeCountsAsSeenOnlyWhenItHasAResult) {
   sampler_.reset();
   end(send(100), "done");
   EXPECT_TRUE(show(100).reuse);
-}
-
-TEST_F(Sampling, AnOlderHubGetsFramesUntilItSupersedesOne) {
-  const auto submit = [&](int x) { return show(x, Sampler::Hub::without_offers).submit; };
-  const JobId first = submit(0).value_or(Sampler::Sent()).job;
-  end(submit(100).value_or(Sampler::Sent()).job, "superseded");
-  EXPECT_FALSE(submit(200));
-  end(first, "done");
-  int unanswered = 0;
-  for (int x = 300; x < 600; x += 20) unanswered += submit(x) ? 1 : 0;
-  EXPECT_EQ(unanswered, 8);
 }
 
 class Budget : public testing::Test {

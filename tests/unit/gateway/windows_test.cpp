@@ -40,7 +40,7 @@ class WindowedCamera : public testing::Test {
     frame.captured_unix_ms = now_.count();
     sampler_->set_focus(monitor_->focus(frame.captured_s));
     const auto effects =
-        sampler_->on_frame(frame, Sampler::Hub::with_offers, now_, monitor_->needs_frames());
+        sampler_->on_frame(frame, Sampler::Hub::reachable, now_, monitor_->needs_frames());
     step(Monitor::Frame{0, effects.reuse, now_.count(), frame.captured_s});
     return sampler_->on_permit(now_).submit;
   }
