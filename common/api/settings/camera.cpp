@@ -37,9 +37,10 @@ Status set_address(Camera& camera, std::string url) {
 // The settings, and what else the record has.
 SettingTable stored_rows(Camera& c) {
   SettingTable rows = settings_of(c);
-  rows.insert(rows.end(), {Setting("name", &c.name, ""), Setting("revision", &c.revision, ""),
-                           Setting("mjpeg", &c.asks_for_mjpeg, "").since(4),
-                           Setting("fixed_size", &c.has_fixed_size, "").since(5)});
+  rows.insert(rows.end(), {Setting("name", &c.name, "", Setting::kRequired),
+                           Setting("revision", &c.revision, "", Setting::kRequired),
+                           Setting("mjpeg", &c.asks_for_mjpeg, ""),
+                           Setting("fixed_size", &c.has_fixed_size, "")});
   return rows;
 }
 
@@ -73,61 +74,63 @@ SettingTable settings_of(Camera& c) {
   return {
       Setting("address", &c.url, "RTSP, MJPEG, snapshot, TCP or UDP URL, V4L2 device or video "
               "file; mqtt takes the images on hyps/MODEL/input/NAME; - reads it from standard input",
-              kDashboard | kSecret)
+              kDashboard | kSecret | kRequired)
           .stored_as("url").parsed_by(std::bind_front(set_address, std::ref(c))),
-      Setting("enabled", &c.is_enabled, "A camera that is off is not read", kDashboard).since(5),
+      Setting("enabled", &c.is_enabled, "A camera that is off is not read", kDashboard),
       Setting("display_name", &c.display_name, "Name on the dashboard and in Home Assistant",
-              kDashboard).parsed_by(set_name),
-      Setting("model", &c.model, "Model to use [the only one that is deployed]", kDashboard),
-      Setting("gateway", &c.gateway, "Gateway that decodes the video", kDashboard)
+              kDashboard | kRequired).parsed_by(set_name),
+      Setting("model", &c.model, "Model to use [the only one that is deployed]",
+              kDashboard | kRequired),
+      Setting("gateway", &c.gateway, "Gateway that decodes the video", kDashboard | kRequired)
           .as_option("--on").cleared_by("any"),
-      Setting("fps", &c.fps, "Maximum frames per second", kDashboard).between(0.01, 60),
-      Setting("rotate", &c.rotation, "Clockwise rotation: 0, 90, 180 or 270").stored_as("rotation"),
+      Setting("fps", &c.fps, "Maximum frames per second", kDashboard | kRequired)
+          .between(0.01, 60),
+      Setting("rotate", &c.rotation, "Clockwise rotation: 0, 90, 180 or 270", kRequired)
+          .stored_as("rotation"),
       Setting("size", &c.max_side, "Scale frames down to at most this many pixels per side. auto "
-              "is 1280, or up to 4096 for a model with --windows or --then").stored_as("max_side")
-          .between(32, kMaxFrameSide).cleared_by("auto").parsed_by(set_size).given_if(has_size),
+              "is 1280, or up to 4096 for a model with --windows or --then", kRequired)
+          .stored_as("max_side").between(32, kMaxFrameSide).cleared_by("auto")
+          .parsed_by(set_size).given_if(has_size),
       Setting("only", &c.only, "Report only these labels and groups, such as person,vehicle,animal",
-              kDashboard).cleared_by("all").since(5),
+              kDashboard).cleared_by("all"),
       Setting("recheck", &c.recheck, "A larger deployed detector, which confirms, corrects or "
-              "rejects each new object", kDashboard).cleared_by("none").since(5),
+              "rejects each new object", kDashboard).cleared_by("none"),
       Setting("recheck_timeout", &c.recheck_timeout_s, "Seconds that an event waits for a recheck")
-          .stored_as("recheck_timeout_s").between(0.1, 600).needs("recheck").since(5),
+          .stored_as("recheck_timeout_s").between(0.1, 600).needs("recheck"),
       Setting("confirm", &c.confirm, "Frames that must show an object before it causes an event or "
-              "turns a sensor on").between(1, tracking::kMaxConfirm).since(4),
+              "turns a sensor on").between(1, tracking::kMaxConfirm),
       Setting("motion", &c.motion, "Reuse the latest result while the scene is unchanged [on for a "
-              "detector]").since(4),
+              "detector]"),
       Setting("sensitivity", &c.sensitivity, "Of --motion. Raise it for small or distant objects")
-          .between(0, 1).needs("motion").since(4),
+          .between(0, 1).needs("motion"),
       Setting("webhook", &c.webhook, "URL that gets each event but leave, with its image",
-              kDashboard | kSecret).cleared_by("none").since(5),
+              kDashboard | kSecret).cleared_by("none"),
       Setting("webhook_format", &n.format, "The service behind the webhook; plain suits ntfy",
-              kDashboard).one_of({"plain", "telegram", "discord", "gotify"}).since(6),
+              kDashboard).one_of({"plain", "telegram", "discord", "gotify"}),
       Setting("webhook_picture", &n.picture, "A small picture has the object's box drawn",
-              kDashboard).one_of({"full", "small", "none"}).since(6),
-      Setting("webhook_once", &n.once, "Send one message per visit", kDashboard).since(6),
+              kDashboard).one_of({"full", "small", "none"}),
+      Setting("webhook_once", &n.once, "Send one message per visit", kDashboard),
       Setting("webhook_labels", &n.labels, "Send messages only for these labels and groups",
-              kDashboard).cleared_by("all").since(6),
+              kDashboard).cleared_by("all"),
       Setting("webhook_zones", &n.zones, "Send messages only for these zones and lines",
-              kDashboard).cleared_by("all").since(6),
+              kDashboard).cleared_by("all"),
       Setting("webhook_pause", &n.pause_s, "Seconds after a message in which events send none",
-              kDashboard).stored_as("webhook_pause_s").between(0, 86'400).since(6),
+              kDashboard).stored_as("webhook_pause_s").between(0, 86'400),
       Setting("webhook_outages", &n.outages, "Also say when the camera fails and returns",
-              kDashboard).since(6),
-      Setting("mute", &n.is_muted, "Silence the webhook; events are still recorded", kDashboard)
-          .since(6),
+              kDashboard),
+      Setting("mute", &n.is_muted, "Silence the webhook; events are still recorded", kDashboard),
       Setting("zones", &c.zones, "Report only objects inside this polygon: NAME=X,Y,X,Y,X,Y, from "
-              "0 to 1", kDashboard).as_option("--zone"),
+              "0 to 1", kDashboard | kRequired).as_option("--zone"),
       Setting("lines", &c.lines, "Report objects that cross this line: NAME=X,Y,X,Y, from 0 to 1",
-              kDashboard).as_option("--line").since(4),
+              kDashboard).as_option("--line"),
       Setting("masks", &c.masks, "Ignore motion and objects in this polygon: NAME=X,Y,X,Y,X,Y, "
-              "from 0 to 1", kDashboard).as_option("--mask").since(5),
+              "from 0 to 1", kDashboard).as_option("--mask"),
       Setting("applies_to", &c.applies_to, "Limit a zone, line or mask to these labels and groups: "
-              "drive=vehicle").since(6),
-      Setting("min_stay", &c.min_stays, "Seconds in a zone before an object enters it: porch=10")
-          .since(6),
+              "drive=vehicle"),
+      Setting("min_stay", &c.min_stays, "Seconds in a zone before an object enters it: porch=10"),
       Setting("directions", &c.directions, "Names for crossing a line to the left or up, and to "
-              "the right or down: door=in,out", kDashboard).since(6),
-      Setting("thresholds", &c.thresholds, "Minimum score of a label: person=0.6")
+              "the right or down: door=in,out", kDashboard),
+      Setting("thresholds", &c.thresholds, "Minimum score of a label: person=0.6", kRequired)
           .as_option("--threshold")};
   // clang-format on
 }
@@ -177,7 +180,8 @@ void to_json(Json& json, const Camera& camera) {
   static const Json kDefaults = full_json({});
   Camera copy = camera;
   for (const Setting& row : stored_rows(copy)) {
-    if (row.release == 0 || row.json() != kDefaults[row.stored] || json.contains(row.prerequisite))
+    if (row.is(Setting::kRequired) || row.json() != kDefaults[row.stored] ||
+        json.contains(row.prerequisite))
       json[row.stored] = row.json();
   }
 }
@@ -185,7 +189,7 @@ void to_json(Json& json, const Camera& camera) {
 void from_json(const Json& json, Camera& camera) {
   camera = {};
   for (const Setting& row : stored_rows(camera)) {
-    if (row.release == 0 || json.contains(row.stored)) row.read(json.at(row.stored));
+    if (row.is(Setting::kRequired) || json.contains(row.stored)) row.read(json.at(row.stored));
   }
 }
 

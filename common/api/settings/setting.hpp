@@ -15,6 +15,7 @@ struct Setting {
     kSecret = 2,     // It is a URL that may hold a password.
     kPath = 4,       // It may name a file, as in FILE or NAME=FILE.
     kExisting = 8,   // It must name a file.
+    kRequired = 16,  // The record has it even while it has its default.
   };
   using Place = std::variant<bool*, int*, double*, std::string*, Texts*, std::set<std::string>*,
                              tracking::Zones*, tracking::Lines*, tracking::Thresholds*,
@@ -29,7 +30,6 @@ struct Setting {
   Setting& between(double low, double high) { return with(range, std::pair(low, high)); }
   Setting& one_of(const Texts& words) { return with(choices, words); }
   Setting& cleared_by(const char* word) { return with(nothing, word); }
-  Setting& since(int minor_version) { return with(release, minor_version); }
   Setting& needs(const char* other_key) { return with(prerequisite, other_key); }
   Setting& parsed_by(Parser function) { return with(parser, std::move(function)); }
   Setting& given_if(std::function<bool()> test) { return with(is_given, std::move(test)); }
@@ -61,7 +61,6 @@ struct Setting {
   std::optional<std::pair<double, double>> range;
   Texts choices;
   std::string nothing;             // This word stands for the empty text.
-  int release = 0;                 // Releases before 0.N.0 ignore it.
   std::string prerequisite;        // It has no effect while that setting is off or empty.
   Parser parser;                   // It replaces that of the member's type.
   std::function<bool()> is_given;  // While this is false, the text is empty.

@@ -27,7 +27,6 @@ std::string to_yaml(const Reader& reader);
 // Whether a worker of release 0.2.0 gives the same results with these settings.
 bool is_known_to_0_2_0(const Reader& reader);
 bool is_known_to_0_3_0(const Reader& reader);
-bool is_known_to_0_4_0(const Reader& reader, const std::vector<cnn::Value>& outputs);
 
 // Errors: invalid, if names, classes wanted and outputs do not go together.
 Status check(const Reader& reader, const std::vector<cnn::Value>& outputs);

@@ -18,13 +18,14 @@ bool is_embedding(const cnn::Value& output) {
          std::ranges::count(output.shape, count) == 1;
 }
 
-}  // namespace
-
+// Whether the output has the shape 1 x tokens x N.
 bool holds_tokens(const cnn::Value& output) {
   const cnn::Shape& shape = output.shape;
   return output.type == cnn::DType::f32 && shape.size() == 3 && shape[0] == 1 && shape[1] > 1 &&
          shape[2] > 1 && shape[2] <= kMaxEmbedding;
 }
+
+}  // namespace
 
 Result<std::size_t> find_embedding(const std::vector<cnn::Value>& outputs, Pooling pooling) {
   const bool takes_vector = pooling == Pooling::usual && std::ranges::any_of(outputs, is_embedding);

@@ -10,9 +10,6 @@
 
 namespace hyps::answer {
 
-// Whether the output has the shape 1 x tokens x N.
-bool holds_tokens(const cnn::Value& output);
-
 // The position of the only output that is a vector, or of the only one with tokens. Errors:
 // invalid.
 Result<std::size_t> find_embedding(const std::vector<cnn::Value>& outputs, Pooling pooling);

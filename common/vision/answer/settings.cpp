@@ -3,10 +3,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
 
 #include "common/vision/answer/answer.hpp"
-#include "common/vision/answer/embedding.hpp"
 #include "common/vision/answer/families.hpp"
 #include "common/vision/answer/layout_keys.hpp"
 #include "common/vision/image/yaml.hpp"
@@ -203,25 +201,6 @@ bool is_known_to_0_3_0(const Reader& reader) {
   const Detector& detector = *reader.detector;
   return detector.iou_across_classes == 1 && detector.max_detections == Detector().max_detections &&
          !has_new_layout(detector);
-}
-
-bool is_known_to_0_4_0(const Reader& reader, const std::vector<cnn::Value>& outputs) {
-  if (!reader.detector) {
-    if (reader.task != Task::embed) return true;
-    const auto output = find_embedding(outputs, reader.pooling);
-    return !output || !holds_tokens(outputs[*output]);
-  }
-  const Layout layout = layout_of(*reader.detector, outputs);
-  const auto repeats = [](const auto& names) {
-    return std::set(names.begin(), names.end()).size() < names.size();
-  };
-  const bool has_old_keypoints = reader.detector->task != Task::pose || is_absolute(layout.box) ||
-                                 layout.box == BoxCoding::cell_offsets;
-  return first_release_of(reader.detector->family) <= Release::v0_4 && layout.per_cell.empty() &&
-         layout.box != BoxCoding::unclipped_prior_offsets &&
-         layout.box != BoxCoding::pixel_offsets &&
-         (!uses_anchors(layout.box) || layout.axes >= Axes::grid) && has_old_keypoints &&
-         std::ranges::none_of(layout.outputs, repeats);
 }
 
 std::string to_yaml(const Reader& reader) {

@@ -11,19 +11,16 @@
 #include "common/api/admin/default_detector.hpp"
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
-#include "common/base/text.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
 #include "common/model/cnn/weight_scales.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/partition/kind_names.hpp"
-#include "common/vision/image/yaml.hpp"
 #include "services/cli/cluster/camera_frames.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/deployed.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/fp16.hpp"
 #include "services/cli/cluster/known_images.hpp"
-#include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/local/scratch_folder.hpp"
 #include "services/cli/models/networks.hpp"
 #include "services/cli/models/smoke_test.hpp"
@@ -94,12 +91,6 @@ Status add_pipeline_files(const protocol::ModelOptions& options,
   const auto file = scratch / protocol::kRegionsFile;
   HYPS_CHECK(write_file(file, protocol::encode_options(options)));
   files.emplace_back(file, protocol::kRegionsFile);
-  // An earlier manager would ignore the options, but it refuses this key.
-  for (const auto& [path, name] : files) {
-    if (name != "preprocess.yaml" && name != "reading.yaml") continue;
-    HYPS_TRY(const std::string yaml, read_text_file(path, image::kMaxYaml));
-    HYPS_CHECK(write_file(path, yaml + "windows: needs hyps 0.4.0 on the manager\n"));
-  }
   return {};
 }
 
@@ -118,7 +109,7 @@ Status add_fast_files(Client& client, const FastOptions& options, const Model& m
   return {};
 }
 
-// An earlier manager or worker ignores the files of --fast, and so does one with too little memory.
+// A worker with too little memory ignores --fast.
 void print_arithmetic(Client& client, const std::string& name, const std::string& plan) {
   const auto reply = reply::list<reply::Copy>(client, name);
   if (!reply) return;
@@ -135,8 +126,8 @@ void print_arithmetic(Client& client, const std::string& name, const std::string
       fmt::print(stderr, "{} on {}\n", printable(arithmetic), fmt::join(names, ", "));
     } else if (workers.size() == 1) {
       fmt::print(stderr,
-                 "--fast has no effect on {}. It needs hyps 0.5.0 on all machines, and a worker "
-                 "with eight times the weights in memory; a split model needs 0.6.0\n",
+                 "--fast has no effect on {}. It needs a worker with eight times the weights in "
+                 "memory\n",
                  fmt::join(names, ", "));
     }
   }
@@ -186,7 +177,7 @@ void keep_default_detector(Client& client, const std::string& name,
   if (kept && !kept->empty() && *kept != name) {
     fmt::print(stderr, "{} remains the default detector; this one serves /v1/vision/custom/{}\n",
                *kept, name);
-  } else if (!kept && kept.error().kind != ErrorKind::unsupported) {  // A hub before 0.3.0.
+  } else if (!kept) {
     fmt::print(stderr, "The default detector was not stored, so set the gateway's `detector`: {}\n",
                kept.error().message);
   }
@@ -230,24 +221,12 @@ Result<std::string> check_options(const DeployOptions& options, const Model& mod
   return name;
 }
 
-void warn_of_older_hub(const std::string& release, DeployOptions options) {
-  const SettingTexts given = given_settings(options);
-  for (const Setting& row : settings_of(options)) {
-    const std::string first = fmt::format("0.{}.0", row.release);
-    if (row.release > 0 && given.contains(row.key) &&
-        ::strverscmp(release.c_str(), first.c_str()) < 0)
-      fmt::print(stderr, "the hub runs an older release that ignores {} {}; upgrade it\n",
-                 row.option, given.at(row.key)[0]);
-  }
-}
-
 struct Prepared {
   DeployOptions options;
   Model model;
   std::string name, plan_json;
   Files known;
   std::unique_ptr<Client> client;
-  bool hub_takes_options;
 };
 
 // Checks all that it can, and changes nothing in the cluster.
@@ -257,7 +236,6 @@ Result<Prepared> prepare(const Cli& cli, const DeployOptions& given, const Scrat
   HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
   HYPS_TRY(const std::string name, check_options(options, model));
   const std::string& precision = options.files.precision;
-  const bool has_regions = options.pipeline.apply_to(model);
   const auto wanted_plan = [&](const CutOptions& cut) -> Result<std::string> {
     Model named = model;
     named.name = name;
@@ -272,48 +250,17 @@ Result<Prepared> prepare(const Cli& cli, const DeployOptions& given, const Scrat
     HYPS_TRY(plan_json, wanted_plan(options.cut));
   }
   HYPS_TRY(auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const Peers peers, Peers::of(*client));
-  const bool takes_large_models = peers.take_large_models();
-  const bool needs_0_5_0 = keeps_int8_weights(model) || model.inherited.contains("task") ||
-                           model.inherited.contains("detector");
-  if (!takes_large_models && needs_0_5_0 && !options.files.as_of_0_4_0) {
-    fmt::print(stderr,
-               "a part of the cluster runs a release before 0.5.0, so {}; upgrade it and deploy "
-               "this model again\n",
-               keeps_int8_weights(model) ? "the 8-bit weights take four times their size in memory"
-                                         : "the task in config.json is ignored");
-    DeployOptions plainer = given;
-    plainer.files.as_of_0_4_0 = true;
-    model = {};  // It may map a file that is about to be written again.
-    return prepare(cli, plainer, scratch);
-  }
-  model.separates_weights = takes_large_models && gains_from_separate_weights(model.graph);
+  model.separates_weights = gains_from_separate_weights(model.graph);
   if (for_cluster) {
     CutOptions cut = options.cut;
     HYPS_TRY(cut.devices, planning_devices(*client, name, model.graph));
     HYPS_TRY(plan_json, wanted_plan(cut));
   }
-  HYPS_CHECK(peers.check_durability(options.durability));
-  warn_of_older_hub(peers.hub.release, given);
-  if (has_regions) HYPS_CHECK(peers.check_regions());
-  // An earlier manager would decode in full, and the known outputs would then accuse its workers.
-  if (!options.known.empty()) model.preprocess.scales_jpeg = false;
-  // An earlier hub would accuse the workers whose results differ from the known ones in this.
-  if (!options.known.empty() && !peers.hub.can(protocol::capability::kQuorums))
-    model.reader.probability = answer::Probability::none;
-  // Workers of earlier releases never get regions, so they limit nothing.
-  if (!has_regions) HYPS_CHECK(peers.limit(model));
   if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
-  if (precision == "fp16") HYPS_CHECK(check_fp16_on_cluster(*client, !options.no_test));
+  if (precision == "fp16" && !options.no_test) HYPS_CHECK(check_fp16_on_cluster(*client));
   Files known;
   HYPS_CHECK(add_known(model, options.known, scratch.path(), known));
-  return Prepared{options,
-                  std::move(model),
-                  name,
-                  plan_json,
-                  known,
-                  std::move(client),
-                  peers.hub.can(protocol::capability::kModelOptions)};
+  return Prepared{options, std::move(model), name, plan_json, known, std::move(client)};
 }
 
 }  // namespace
@@ -349,7 +296,7 @@ Result<Model> check_deployment(const Cli& cli, const DeployOptions& given) {
 Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   const ScratchFolder scratch("hyps-deploy");
   HYPS_TRY(const Prepared prepared, prepare(cli, given, scratch));
-  const auto& [options, model, name, plan_json, known, client, takes_options] = prepared;
+  const auto& [options, model, name, plan_json, known, client] = prepared;
   const partition::Replication& replication = options.replication;
   const std::string& precision = options.files.precision;
   const bool has_regions = options.pipeline.apply_to(model);
@@ -369,11 +316,6 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   HYPS_CHECK(add_fast_files(*client, options.fast, model, scratch.path(), paths));
   if (has_regions)
     HYPS_CHECK(add_pipeline_files(model_options(options, model), scratch.path(), paths));
-  if (options.keep == "newest") {
-    const auto file = scratch.path() / protocol::kKeepNewestFile;
-    HYPS_CHECK(write_file(file, options.keep));
-    paths.emplace_back(file, protocol::kKeepNewestFile);
-  }
   HYPS_TRY(const auto references, [&] {
     Progress progress("uploading");
     return prepared.client->upload(
@@ -390,7 +332,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
       options.cut.objective.empty() ? usual_objective : options.cut.objective};
   const protocol::DeployWithOptions extended{
       order, protocol::encode_options(model_options(options, model))};
-  HYPS_CHECK(takes_options ? client->request(extended) : client->request(order));
+  HYPS_CHECK(client->request(extended));
   remember_deployment(*client, name, given, references);
   if (options.no_wait) {
     fmt::print("{} is deployed; `hyps get models` tells when it is ready{}\n", name,

@@ -3,7 +3,6 @@
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
-#include "services/cli/cluster/old_cluster.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -30,7 +29,7 @@ SettingTexts settings_with(DeployOptions options, const auto& change_file) {
     if (row.texts() == defaults.at(row.key)) continue;
     for (std::string& value : settings[row.key] = row.texts()) {
       if (row.is(Setting::kPath)) value = with_file(value, change_file);
-      if (row.holds<bool>()) value = dump(row.json());  // 0.5.0 reads only true and false.
+      if (row.holds<bool>()) value = dump(row.json());  // Stored fingerprints cover this form.
     }
   }
   return settings;
@@ -63,13 +62,28 @@ std::string fingerprint_of(const DeployOptions& options, const auto& digest) {
 }
 
 void put_deployment(Client& client, const std::string& name, const std::string& record) {
-  // A hub before 0.3.0 refuses the query, and would not reply to PutRecord.
-  if (fetch_records(client)) (void)put_record(client, kDeploymentRecords + name, record);
+  (void)put_record(client, kDeploymentRecords + name, record);
 }
 
 bool has_file(const reply::ModelDetails& model, const char* prefix) {
   return std::ranges::any_of(model.files,
                              [=](auto& file) { return file.name.starts_with(prefix); });
+}
+
+// What release 0.1.0 made of the model's files. Releases up to 0.7.0 stored that too.
+std::string reading_of_0_1_0(Model model) {
+  model.reader.probability = answer::Probability::none;
+  if (model.recognised) model.reader.detector.reset();
+  if (model.recognised || model.reader.task == answer::Task::tensors) model.reader.task.reset();
+  const auto stated =
+      image::parse_preprocess(model.yaml, image::usual_preprocess(model.graph.inputs));
+  if (stated && !model.reader.detector) {
+    model.preprocess.rounding = stated->rounding;
+    if (model.recognised || model.preprocess.resize != stated->resize) model.preprocess = *stated;
+  }
+  if (model.turns_unasked) model.preprocess.upright = false;
+  model.preprocess.scales_jpeg = false;
+  return reading_of(model);
 }
 
 // Compares those files that are on this machine, and that were uploaded unchanged.
@@ -86,7 +100,7 @@ bool has_other_files(const reply::ModelDetails& deployed, const DeployOptions& o
   return (!is_converted && lacks(digest_of_file(options.files.model))) ||
          (std::filesystem::exists(model->labels_path) &&
           lacks(digest_of(model->labels_text).hex())) ||
-         (has_plain_yaml && lacks(digest_of(uploaded_reading(as_of_0_1_0(*model))).hex()));
+         (has_plain_yaml && lacks(digest_of(reading_of_0_1_0(*model)).hex()));
 }
 
 Deployed deployed_as(const reply::ModelDetails& model, const std::string& text) {

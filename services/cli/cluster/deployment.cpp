@@ -10,7 +10,6 @@
 #include "common/cluster/runtime/process.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "services/cli/cluster/loading.hpp"
-#include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/manager/given_inputs.hpp"
 
@@ -57,8 +56,7 @@ Result<Files> files_of_original(const Model& model, const std::filesystem::path&
   return files;
 }
 
-// Writes the rewritten model, so that a planner of any release sees the rounded weights and the
-// new input size.
+// Writes the rewritten model, so that the manager sees the rounded weights and the new input size.
 Result<Files> files_of_rewritten(const Model& model, const std::filesystem::path& scratch) {
   std::filesystem::path file = scratch / "model.onnx";
   if (model.file == file && model.separates_weights) file.replace_filename("separate.onnx");
@@ -125,22 +123,11 @@ Result<reply::ModelDetails> wait_until_routed(Client& client, const std::string&
 
 Result<Files> files_of(const Model& model, const std::filesystem::path& scratch) {
   HYPS_TRY(Files files, files_of_network(model, scratch));
-  // A manager of 0.1.0 reads the first one only: it refuses what was asked for, and does not know
-  // of the rest.
-  const std::string reading = uploaded_reading(model);
-  const std::string once = uploaded_reading(as_of_0_1_0(model));
-  HYPS_CHECK(write_file(scratch / "preprocess.yaml", once));
+  HYPS_CHECK(write_file(scratch / "preprocess.yaml", reading_of(model)));
   files.emplace_back(scratch / "preprocess.yaml", "preprocess.yaml");
-  if (reading != once) {
-    HYPS_CHECK(write_file(scratch / "reading.yaml", reading));
-    files.emplace_back(scratch / "reading.yaml", "reading.yaml");
-  }
   // The hub matches a plan to a deployment by its files, so they must differ if the bundles do.
-  const std::string variant =
-      std::string(model.graph.precision == cnn::Precision::fp16 ? "fp16\n" : "") +
-      (model.preprocess.scales_jpeg ? "scaled JPEG\n" : "");
-  if (!variant.empty()) {
-    HYPS_CHECK(write_file(scratch / "variant.txt", variant));
+  if (model.graph.precision == cnn::Precision::fp16) {
+    HYPS_CHECK(write_file(scratch / "variant.txt", "fp16\n"));
     files.emplace_back(scratch / "variant.txt", "variant.txt");
   }
   if (!model.guessed.empty()) {

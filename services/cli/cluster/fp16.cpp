@@ -41,7 +41,6 @@ Result<Model> model_for_comparison(Model model) {
   HYPS_CHECK(cnn::fold_constants(model.graph));
   model.reader = {{}, {}, answer::Task::tensors};
   model.labels_text.clear();
-  model.preprocess.scales_jpeg = false;  // Trials do not pass this option.
   model.is_rewritten = true;
   return model;
 }
@@ -84,13 +83,7 @@ Status check_inexact_plan(const partition::Plan& plan, const CutOptions& cut,
   return {};
 }
 
-Status check_fp16_on_cluster(Client& client, bool compares) {
-  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
-  if (!status.can(protocol::capability::kFp16)) {
-    return Error{ErrorKind::unsupported,
-                 "--precision fp16 needs hyps 0.4.0 on the hub; upgrade the hub first"};
-  }
-  if (!compares) return {};
+Status check_fp16_on_cluster(Client& client) {
   HYPS_TRY(const auto workers, fp16_workers(client));
   if (workers.empty()) {
     return Error{ErrorKind::unsupported,
@@ -117,10 +110,7 @@ Status compare_fp16_on_cluster(Client& client, const Model& model) {
   }
   fmt::print(stderr, "in fp16 on {}, the model's features differ from fp32 by {:.2f} %\n", name,
              100 * *error);
-  if (*error < kFp32Error) {
-    fmt::print(stderr,
-               "fp16 was not used: no convolution suits it, or the manager is older than 0.4.0\n");
-  }
+  if (*error < kFp32Error) fmt::print(stderr, "fp16 was not used: no convolution suits it\n");
   return {};
 }
 

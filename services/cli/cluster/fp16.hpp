@@ -11,8 +11,8 @@ Error cannot_be_verified(const std::string& option);
 Status check_inexact_plan(const partition::Plan& plan, const CutOptions& cut,
                           const std::string& precision);
 
-// Checks that the hub knows fp16 and, if `compares`, that a worker with fp16 is online.
-Status check_fp16_on_cluster(Client& client, bool compares);
+// Checks that a worker with fp16 is online.
+Status check_fp16_on_cluster(Client& client);
 // Runs a test image there, and compares the results of the last convolutions with those in fp32.
 Status compare_fp16_on_cluster(Client& client, const Model& model);
 

@@ -90,13 +90,12 @@ std::vector<std::pair<std::string, SettingTable>> sections_of(DeployOptions& opt
   const SettingTable jobs{
       Setting("keep", &options.keep, "all processes every image; newest, for cameras, replaces a "
               "waiting image with the next one from the same source")
-          .one_of({"all", "newest"}).since(2),
+          .one_of({"all", "newest"}),
       Setting("durability", &options.durability, "full stores every job on disk; none, for live "
               "frames, writes nothing and loses the frames in flight if the hub crashes")
           .one_of({"full", "none"}),
       Setting("short_results", &options.short_results, "Also publish each outcome on "
-              "hyps/MODEL/output/short, in a packet of at most 256 bytes for microcontrollers")
-          .since(7)};
+              "hyps/MODEL/output/short, in a packet of at most 256 bytes for microcontrollers")};
   const SettingTable redundancy{
       Setting("replicas", &options.replication.replicas,
               "Number of workers that can vote on each partition").between(1, partition::kMaxReplicas),
@@ -153,7 +152,6 @@ protocol::ModelOptions model_options(const DeployOptions& given, const Model& mo
       .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic(),
       .fp16 = given.files.precision == "fp16",
       .int8 = given.files.precision == "int8",
-      .scaled_jpeg = model.preprocess.scales_jpeg,
       .short_results = given.short_results,
       .all_replicas = given.replica_mode == "all" && given.replication.replicas > 1,
       .windows = given.pipeline.windows_of(model),
@@ -189,12 +187,6 @@ void correct(DeployOptions& options, const reply::ModelDetails& model) {
       cut.strategy = asked->strategy.empty() ? "auto" : asked->strategy;
       std::tie(cut.pins, cut.forbidden, cut.tiers) =
           std::tie(asked->pin, asked->forbid, asked->tiers);
-    }
-  } else {  // An earlier hub shows the replicas only in the plan.
-    const auto plan = partition::plan_from_json(dump(model.plan_json));
-    if (!plan || !options.cut.plan_file.empty()) return;
-    for (const auto& part : plan->partitions) {
-      if (part.replication.replicas > 1) actual = part.replication;
     }
   }
   if (actual.replicas == 1 && options.replication.replicas == 1) return;

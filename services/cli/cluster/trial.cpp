@@ -67,10 +67,9 @@ auto while_deployed(Client& client, const Model& model, partition::Plan plan, co
   HYPS_TRY(const Files paths, files_of(model, scratch.path()));
   HYPS_TRY(const auto files, client.upload(paths, [](std::uint64_t, std::uint64_t) {}));
   const protocol::Deploy order{0, name, files, partition::to_json(plan)};
-  const protocol::DeployWithOptions in_fp16{
-      order, protocol::encode_options({.half_weights = model.half_weights, .fp16 = true})};
-  HYPS_CHECK(model.graph.precision == cnn::Precision::fp16 ? client.request(in_fp16)
-                                                           : client.request(order));
+  const protocol::ModelOptions options{.half_weights = model.half_weights,
+                                       .fp16 = model.graph.precision == cnn::Precision::fp16};
+  HYPS_CHECK(client.request(protocol::DeployWithOptions{order, protocol::encode_options(options)}));
   const auto ready =
       wait_until_ready(client, name.text, kUntilKnown, cnn::cost_of(model.graph).weight_bytes);
   auto result = ready ? use(name) : ready.error();

@@ -21,7 +21,6 @@
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/compared_plans.hpp"
 #include "services/cli/cluster/devices.hpp"
-#include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/commands/options.hpp"
 #include "services/cli/models/guesses.hpp"
 #include "services/cli/models/pictures.hpp"
@@ -193,11 +192,6 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   std::unique_ptr<Client> client;
   if (options.for_cluster) {
     HYPS_TRY(client, connect_client(cli, Milliseconds(5000)));
-    HYPS_TRY(const Peers peers, Peers::of(*client));
-    if (!peers.take_large_models() && keeps_int8_weights(model) && !options.files.as_of_0_4_0) {
-      options.files.as_of_0_4_0 = true;  // As `hyps deploy` would.
-      return run(cli, std::move(options));
-    }
     HYPS_TRY(options.cut.devices, planning_devices(*client, model.name, model.graph));
   }
   HYPS_TRY(options.cut.devices, devices_for(options.cut));

@@ -62,7 +62,8 @@ class TypeScript {
     for (const Setting& row : settings_of(camera)) {
       const auto type =
           std::visit([this]<typename T>(T*) { return this->type_of<T>(); }, row.place);
-      members_["CameraSettings"].push_back(row.stored + (row.release > 0 ? "?: " : ": ") + type);
+      members_["CameraSettings"].push_back(row.stored +
+                                           (row.is(Setting::kRequired) ? ": " : "?: ") + type);
     }
   }
 
