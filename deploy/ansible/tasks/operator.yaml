@@ -22,16 +22,14 @@
     path: /etc/hyps/certs/guest-password
     state: absent
 
-# An image before 0.5.0 does not know the command, and exits with 2.
 - name: List the dashboard's logins
   ansible.builtin.command: hyps login list -o json
   register: logins
   changed_when: false
-  failed_when: logins.rc not in [0, 2]
 
 - name: Create the operator's login
   ansible.builtin.command: hyps login add operator --as operator
   register: operator_login
   changed_when: true
   no_log: true
-  when: logins.rc == 0 and not logins.stdout | from_json | selectattr('role', 'eq', 'operator') | list
+  when: not logins.stdout | from_json | selectattr('role', 'eq', 'operator') | list
