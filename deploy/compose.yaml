@@ -1,9 +1,6 @@
 # This file runs a whole cluster on one machine: the broker, hub, manager, voter, gateway and four workers.
 #
-#   cp -n deploy/fixed-ports.env deploy/.env
 #   docker compose -f deploy/compose.yaml up --build --detach
-#
-# Without the first command, Docker picks ports from the ranges below, and they move at every start.
 #
 # It works with `docker compose` and docker-compose 1.29. deploy/.env.example lists the settings for
 # deploy/.env. Services read HYPS_<KEY> environment variables; `hyps-<service> --print-config` lists
@@ -74,7 +71,7 @@ services:
     volumes: ["broker:/var/lib/hyps/broker", *avahi]
     ports:
       - "${BROKER_BIND:-127.0.0.1}:${BROKER_PORT:-1883}:1883"
-      - "${BROKER_BIND:-127.0.0.1}:${PAGE_PORT:-8080-8099}:8080"
+      - "${BROKER_BIND:-127.0.0.1}:${PAGE_PORT:-8080}:8080"
     healthcheck:
       <<: *frequent-health
       test: ["CMD", "hyps-health"]
@@ -91,7 +88,7 @@ services:
       HYPS_HOME_ASSISTANT_LABELS: ${HOME_ASSISTANT_LABELS:-}
       HYPS_METRICS_ADDRESS: 0.0.0.0
     ports:
-      - "${BROKER_BIND:-127.0.0.1}:${METRICS_PORT:-9184-9203}:9184"
+      - "${BROKER_BIND:-127.0.0.1}:${METRICS_PORT:-9184}:9184"
     mem_limit: ${HUB_MEM_LIMIT:-1g}
     volumes: ["hub:/var/lib/hyps/hub"]
     depends_on:
@@ -141,7 +138,7 @@ services:
       HYPS_HTTP_ADDRESS: 0.0.0.0
       HYPS_DETECTOR: ${DETECTOR:-}
     ports:
-      - "${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"
+      - "${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168}:32168"
     mem_limit: ${GATEWAY_MEM_LIMIT:-1g}
     volumes: ["/var/lib/hyps/cache", *avahi]  # Models from the dashboard would otherwise pass through memory.
     cpu_shares: 8192
@@ -187,7 +184,7 @@ services:
     command: ["--config.file=/etc/hyps/prometheus.yaml", "--storage.tsdb.path=/prometheus"]
     mem_limit: 512m
     ports:
-      - "${BROKER_BIND:-127.0.0.1}:${PROMETHEUS_PORT:-9090-9099}:9090"
+      - "${BROKER_BIND:-127.0.0.1}:${PROMETHEUS_PORT:-9090}:9090"
     volumes: ["./grafana:/etc/hyps:ro", "prometheus:/prometheus"]
 
   grafana:
@@ -201,7 +198,7 @@ services:
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/hyps/dashboard.json
     mem_limit: 512m
     ports:
-      - "${BROKER_BIND:-127.0.0.1}:${GRAFANA_PORT:-3000-3009}:3000"
+      - "${BROKER_BIND:-127.0.0.1}:${GRAFANA_PORT:-3000}:3000"
     volumes:
       - "./grafana/dashboard.json:/etc/hyps/dashboard.json:ro"
       - "./grafana/provisioning:/etc/grafana/provisioning:ro"

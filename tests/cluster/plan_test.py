@@ -286,10 +286,10 @@ class Compose(unittest.TestCase):
 
     def test_the_readmes_cluster_has_fixed_ports_and_can_vote(self):
         text = (ROOT / "deploy/compose.yaml").read_text()
-        self.assertCountEqual(
-            re.findall(r"\$\{(\w+):-(\d+)-\d+\}", text),
-            re.findall(r"(?m)^(\w+)=(.*)", (ROOT / "deploy/fixed-ports.env").read_text()))
-        self.assertIn("deploy/fixed-ports.env deploy/.env", (ROOT / "README.md").read_text())
+        ports = re.findall(r"\$\{(\w+_PORT):-([^}]*)\}", text)
+        self.assertEqual([name for name, port in ports if not port.isdigit()], [])
+        self.assertCountEqual(ports, re.findall(r"(?m)^(?!PEOPLE)(\w+_PORT)=(.*)",
+                                                (ROOT / "deploy/.env.example").read_text()))
         self.assertEqual(len(re.findall(r"HYPS_ZONE: \S*safe", text)), 4)
 
     def test_each_broker_has_its_own_volume(self):
