@@ -49,6 +49,16 @@
       ansible.builtin.include_tasks: tasks/prepare_package.yaml
       when: machine.package
 
+- name: Upgrade all machines together
+  hosts: hyps
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  tasks:
+    - name: Replace the programs
+      ansible.builtin.include_tasks: tasks/upgrade_{{ 'package' if machine.package else 'containers' }}.yaml
+      when: is_outdated
+
 - name: Dissolve open control nodes, so that they can join again with certificates
   hosts: hyps
   gather_facts: false

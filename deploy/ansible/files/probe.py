@@ -54,6 +54,10 @@ def main() -> None:
         "has_docker": shutil.which("dockerd") is not None,
         "has_authority": os.path.exists("/etc/hyps/certs/ca.crt"),
         "runs_package": os.path.exists("/etc/hyps/broker"),
+        "runs_hub": output_of("systemctl is-active hyps-hub") == "active",
+        "image": "".join(re.findall(r"(?m)^IMAGE=(.*)", text_of("/opt/hyps/.env"))),
+        "package_digest": "".join(file.name.removeprefix("installed-")
+                                  for file in Path("/opt/hyps").glob("installed-*")),
         "compose": compose_command(),
         "installed": [name for name in PACKAGES if "installed" == output_of(
             f"dpkg-query --show --showformat='${{db:Status-Status}}' {name}")],

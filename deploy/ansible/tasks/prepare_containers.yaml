@@ -1,4 +1,4 @@
-# Sets `image`, a tag that is named after the image's contents. Running containers are left alone.
+# Sets `image`, a tag that is named after the image's contents, and `is_outdated`. Running containers are left alone.
 - name: Start Docker
   ansible.builtin.systemd:
     name: docker
@@ -104,9 +104,13 @@
   ansible.builtin.set_fact:
     compose: "{{ probe.compose or ('docker-compose' if probe.release == '12' else 'docker compose') }}"
 
+- name: Note whether the machine has other programs
+  ansible.builtin.set_fact:
+    is_outdated: "{{ probe.record | length > 0 and image != probe.image }}"
+
 # Control nodes need each other, so those of a stopped cluster cannot start one at a time.
 - name: Start stopped containers
   ansible.builtin.include_tasks: compose_up.yaml
   vars:
     compose_options: --no-recreate
-  when: probe.record | length > 0
+  when: probe.record | length > 0 and not is_outdated

@@ -1,8 +1,22 @@
+# Sets `is_outdated`. Running services are left alone.
 - name: Send the package
   ansible.builtin.copy:
     src: "{{ machine.artifact }}"
     dest: /opt/hyps/hyps.deb
     mode: "644"
+
+- name: Download its dependencies
+  ansible.builtin.shell: |
+    set -e
+    apt-get update --quiet=2
+    apt-get install --yes --quiet=2 --no-install-recommends --download-only -o DPkg::Lock::Timeout=300 \
+      /opt/hyps/hyps.deb curl ca-certificates
+  changed_when: true
+  when: artifact.stat.checksum != probe.package_digest
+
+- name: Note whether the machine has other programs
+  ansible.builtin.set_fact:
+    is_outdated: "{{ (probe.record | length > 0 or probe.runs_package) and artifact.stat.checksum != probe.package_digest }}"
 
 - name: Stop Debian's own etcd
   ansible.builtin.systemd:
@@ -18,4 +32,4 @@
     state: started
     enabled: true
   loop: [broker, hub, manager, voter, gateway, worker]
-  when: probe.record.control | default(false)
+  when: probe.record.control | default(false) and not is_outdated

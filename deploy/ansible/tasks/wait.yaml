@@ -13,5 +13,5 @@
     - name: Report the failure
       ansible.builtin.fail:
         msg: >-
-          {{ inventory_hostname }} did not come up, and the machines after it were left as they were. For its logs, run
+          {{ inventory_hostname }} did not come up, and the machines after it kept their settings. For its logs, run
           `{{ "journalctl --unit 'hyps-*'" if machine.package else 'cd /opt/hyps && ' ~ compose ~ ' logs' }}` there.
