@@ -78,6 +78,7 @@ if [[ $extent == --all ]]; then
   stage "Home Assistant and ntfy" logged tests/gateway/home_assistant.sh
   stage "This machine's Debian package" logged tests/package/run.sh
   stage "deploy/cluster.sh on four machines" logged tests/cluster/run.sh
+  stage "An upgrade from the latest release" logged tests/cluster/upgrade.sh build/release/bin
   stage "Four streams for 30 minutes" log_background soak
   stage "Fuzzing, the digests of Raspberry Pis, and the simulation's planted bugs" log_background searches
 else

@@ -7,7 +7,6 @@ import shlex
 import shutil
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 from datetime import datetime, timedelta, timezone
@@ -16,12 +15,11 @@ from types import SimpleNamespace
 
 import paho.mqtt.client as mqtt
 
-from pis import MEMORY_KB, ROOT, Pis, cluster_sh, make_system, output_of, run, wait_until
+from pis import MEMORY_KB, ROOT, Pis, ask, cluster_sh, output_of, run, run_tests, wait_until
 from history import Recorder
-from machines import OBSERVER, isolate
+from machines import OBSERVER
 from terminal import run_in_terminal
 
-OLD_IMAGE = os.environ.get("HYPS_OLD_IMAGE")
 ASSETS = os.environ.get("HYPS_ASSETS")
 VERSION = re.search(r"hyps VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 ARCHITECTURE = output_of("dpkg", "--print-architecture").strip()
@@ -45,10 +43,6 @@ def commands_in(page, heading):
 def in_background(command):
     return subprocess.Popen(["timeout", "120", "bash", "-c", command], text=True,
                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
-
-
-def ask(pi, what):
-    return json.loads(pi.ssh(f"sudo hyps get {what} -o json"))
 
 
 def interrupted_tasks(events, worker):
@@ -199,11 +193,8 @@ class Cluster(unittest.TestCase):
             shell(commands)
         self.assert_up_changes_nothing(THREE)
 
-    def test_no_accepted_job_is_lost_in_faults_and_an_upgrade(self):
-        if not OLD_IMAGE:
-            print("SKIPPED: the upgrade starts from this release; 0.7.0 is not beside the checkout")
-        image = ["--image", OLD_IMAGE] if OLD_IMAGE else []
-        cluster_sh("up", "--control-nodes", 3, *image, *THREE)
+    def test_no_accepted_job_is_lost_in_faults_and_a_change_of_settings(self):
+        cluster_sh("up", "--control-nodes", 3, *THREE)
         recorder = Recorder(SimpleNamespace(machines=self.pis[:3]), window=4)
         for is_leader in False, True:
             recorder.wait_for_results(50)
@@ -217,14 +208,11 @@ class Cluster(unittest.TestCase):
             pi.plug(True)
             wait_until(lambda: ask(pi, "status")["control"]["survives_failure"], "redundancy")
         since = time.monotonic()
-        cluster_sh("up", "--build", "--set", "hub.show_pictures=true", *FOUR)
+        cluster_sh("up", "--set", "hub.show_pictures=true", *FOUR)
         recorder.wait_for_results(50)
-        print(f"upgrade: gap {recorder.longest_gap(since):.1f} s")
+        print(f"change of settings: gap {recorder.longest_gap(since):.1f} s")
         self.assertEqual(recorder.finish(), [])
         print(f"{len(recorder.times)} results, none lost or wrong")
-        for pi in self.pis:
-            self.assertEqual(pi.ssh("docker exec hyps-worker hyps --version").strip(), VERSION)
-            self.assertEqual(len(pi.ssh("docker image ls --quiet").split()), 1)
         self.assertIn("show_pictures: true",
                       self.pis[2].ssh("docker exec hyps-hub hyps-hub --print-config"))
         self.assertIn("ghost", cluster_sh("up", "--set", "hub.ghost=1", *FOUR, code=1))
@@ -526,15 +514,5 @@ class Home(unittest.TestCase):
         self.assertFalse(pi.ssh("docker ps -aq; systemctl list-unit-files -q 'hyps-*' || :"))
 
 
-def main():
-    if "HYPS_SYSTEM" in os.environ:
-        isolate()
-        unittest.main(verbosity=2)
-    with tempfile.TemporaryDirectory(prefix="hyps-system.", dir="/var/tmp") as folder:
-        os.environ["HYPS_SYSTEM"] = f"{folder}/root"
-        make_system(Path(folder, "root"), PACKAGE)
-        isolate()
-
-
 if __name__ == "__main__":
-    main()
+    run_tests(PACKAGE)

@@ -1,14 +1,16 @@
 """Machines that stand in for fresh Pis. Each boots Debian 13 from its own root filesystem."""
+import json
 import os
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
+import unittest
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "failover"))
-from machines import ROOT, run, wait_until  # noqa: E402
+from machines import ROOT, isolate, run, wait_until  # noqa: E402
 
 MEMORY_KB = 926_000  # What Linux leaves of a 1 GB Pi.
 KERNEL_OPTIONS = "console=tty1 root=PARTUUID=1234abcd-02 rootwait\n"
@@ -19,12 +21,12 @@ def output_of(*words):
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE).stdout
 
 
-def make_system(folder, package):
+def make_system(folder, package=None):
     """A system with SSH. apt finds Docker and the package's dependencies without a network."""
     wanted = ("docker.io, docker-cli, docker-compose, docker-registry, apparmor, curl, ffmpeg, "
               "ca-certificates, etcd-server, keepalived, mosquitto-clients, "
-              "avahi-daemon, libnss-mdns, dnsmasq-base, "
-              + output_of("dpkg-deb", "-f", package, "Depends"))
+              "avahi-daemon, libnss-mdns, dnsmasq-base"
+              + (", " + output_of("dpkg-deb", "-f", package, "Depends") if package else ""))
     download = ("apt-get update -qq && apt-get satisfy -qq --download-only "
                 f"--no-install-recommends '{wanted.strip()}' >/dev/null")
     run("mmdebstrap", "--quiet", "--variant=apt",
@@ -167,9 +169,24 @@ class Pis(list):
         shutil.rmtree(self.folder)
 
 
-def cluster_sh(*words, code=0):
-    done = subprocess.run([ROOT / "deploy/cluster.sh", *map(str, words)], text=True,
+def cluster_sh(*words, code=0, clone=ROOT):
+    done = subprocess.run([clone / "deploy/cluster.sh", *map(str, words)], text=True,
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT)
     assert done.returncode == code, done.stdout
     return done.stdout
+
+
+def ask(pi, what):
+    return json.loads(pi.ssh(f"sudo hyps get {what} -o json"))
+
+
+def run_tests(package=None):
+    """Runs the program's tests in isolation. It makes a system, unless HYPS_SYSTEM names one."""
+    if "HYPS_SYSTEM" in os.environ:
+        isolate()
+        unittest.main(verbosity=2)
+    with tempfile.TemporaryDirectory(prefix="hyps-system.", dir="/var/tmp") as folder:
+        os.environ["HYPS_SYSTEM"] = f"{folder}/root"
+        make_system(Path(folder, "root"), package)
+        isolate()
