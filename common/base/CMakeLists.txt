@@ -1,1 +1,1 @@
-hyps_component(base COMPUTES)
+hyps_component(base COMPUTES LINKS crypto utf8proc)

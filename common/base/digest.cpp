@@ -1,10 +1,14 @@
 #include "common/base/digest.hpp"
 
 #define XXH_INLINE_ALL
+#include <endian.h>
 #include <xxhash.h>
 
+#include <array>
 #include <charconv>
 #include <stdexcept>
+
+#include "common/base/encoding.hpp"
 
 namespace hyps {
 
@@ -13,12 +17,8 @@ Digest from(XXH128_hash_t hash) { return {hash.high64, hash.low64}; }
 }  // namespace
 
 std::string Digest::hex() const {
-  std::string text(32, '0');
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const std::uint64_t half = i < 16 ? high : low;
-    text[i] = "0123456789abcdef"[(half >> (60U - 4U * (i % 16))) & 15U];
-  }
-  return text;
+  const std::array<std::uint64_t, 2> halves{htobe64(high), htobe64(low)};
+  return to_hex(std::string_view(reinterpret_cast<const char*>(halves.data()), sizeof halves));
 }
 
 std::optional<Digest> Digest::from_hex(std::string_view text) {

@@ -11,8 +11,8 @@
 
 namespace hyps {
 
-// In UTF-8, without a byte order mark, its lines ended by "\n". Taken are UTF-8, UTF-16 with or
-// without a mark, and what is neither as Windows-1252. Errors: invalid (no text).
+// Returns UTF-8 without a byte order mark, whose lines end with "\n". The bytes must be UTF-8, or
+// UTF-16 with a mark. Other encodings cannot be told apart, so they are invalid.
 Result<std::string> plain_text(std::string_view bytes);
 
 // Reads up to `limit` bytes; a larger file is an error, and so is one that is no text.

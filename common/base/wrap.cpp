@@ -1,6 +1,7 @@
 #include "common/base/wrap.hpp"
 
 #include "common/base/text.hpp"
+#include "common/base/utf8.hpp"
 
 namespace hyps {
 
@@ -8,7 +9,7 @@ std::string wrapped(const std::string& head, const std::string& text, std::size_
   std::string lines;
   std::string line = head;
   for (const std::string& word : split(text, ' ')) {
-    if (line.size() > head.size() && line.size() + 1 + word.size() > width) {
+    if (line.size() > head.size() && displayed_width(line + word) + 1 > width) {
       lines += line + '\n';
       line.assign(head.size(), ' ');
     }

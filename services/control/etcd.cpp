@@ -1,35 +1,15 @@
 #include "services/control/etcd.hpp"
 
-#include <openssl/evp.h>
-
-#include <algorithm>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
+#include "common/base/encoding.hpp"
 #include "common/base/json.hpp"
 
 namespace hyps::control {
 namespace {
 
 using nlohmann::json;
-
-std::string convert(int (*codec)(unsigned char*, const unsigned char*, int), std::string_view in) {
-  std::string out(in.size() / 3 * 4 + 5, '\0');
-  const int size =
-      codec(reinterpret_cast<unsigned char*>(out.data()),
-            reinterpret_cast<const unsigned char*>(in.data()), static_cast<int>(in.size()));
-  out.resize(static_cast<std::size_t>(std::max(size, 0)));
-  return out;
-}
-
-std::string to_base64(std::string_view bytes) { return convert(::EVP_EncodeBlock, bytes); }
-
-std::string from_base64(const std::string& text) {
-  std::string bytes = convert(::EVP_DecodeBlock, text);
-  const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  bytes.resize(bytes.size() - std::min(padding, bytes.size()));
-  return bytes;
-}
 
 // The gateway omits fields that have their default value.
 std::string first_value(const json& range) {

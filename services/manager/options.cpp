@@ -1,5 +1,6 @@
 #include "services/manager/options.hpp"
 
+#include "common/base/cache_folder.hpp"
 #include "common/cluster/service/options.hpp"
 
 namespace hyps::manager {
@@ -38,8 +39,8 @@ void declare(runtime::Schema& schema, Options& options) {
 
 Status complete(Options& options) {
   HYPS_CHECK(service::check_id(options.id));
-  if (options.cache_dir.empty()) options.cache_dir = service::cache_folder(options.id);
-  if (options.profiles_dir.empty()) options.profiles_dir = service::cache_folder("profiles");
+  if (options.cache_dir.empty()) options.cache_dir = cache_folder(options.id);
+  if (options.profiles_dir.empty()) options.profiles_dir = cache_folder("profiles");
   if (options.parent.host.empty()) return {};
   if (options.parent_id.empty()) options.parent_id = service::host_name();
   HYPS_CHECK(service::check_id(options.parent_id));

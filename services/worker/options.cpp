@@ -1,5 +1,6 @@
 #include "services/worker/options.hpp"
 
+#include "common/base/cache_folder.hpp"
 #include "common/base/ids.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
@@ -72,7 +73,7 @@ Status complete(Options& options) {
                                          " is more than half of the memory budget of " +
                                          format_bytes(options.memory)};
   }
-  if (options.cache_dir.empty()) options.cache_dir = service::cache_folder(options.id);
+  if (options.cache_dir.empty()) options.cache_dir = cache_folder(options.id);
   return {};
 }
 

@@ -109,9 +109,9 @@ class Setup(unittest.TestCase):
                  .replace("[[0, 0.5], [1, 0.5], [1, 1]]", "0,.5  1,0.5; 1, 1"))
         windows = HOME.replace("\n", "\r\n")
         for text in (typed, windows, HOME.replace("\n", "\r"), "---\n" + HOME.rstrip(),
-                     codecs.BOM_UTF8 + windows.encode(), windows.encode("utf-16"),
-                     windows.encode("cp1252")):
+                     codecs.BOM_UTF8 + windows.encode(), windows.encode("utf-16")):
             self.assertEqual(self.apply(text, PW="x"), "Nothing is changed\n", text)
+        self.assertIn("line 7 is not UTF-8", self.apply(windows.encode("cp1252"), PW="x", code=4))
 
     def test_a_bad_file_changes_nothing(self):
         site = self.site

@@ -1,7 +1,5 @@
 #include "common/api/admin/logins.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 
@@ -9,6 +7,7 @@
 #include <array>
 
 #include "common/api/admin/api_key.hpp"
+#include "common/base/encoding.hpp"
 #include "common/cluster/security/pseudonym.hpp"
 
 namespace hyps {
@@ -25,7 +24,7 @@ Result<std::string> scrypt(const std::string& password, const std::string& salt)
                      kBlockSize, kRounds, 0, hash.data(), hash.size()) != 1) {
     return Error{ErrorKind::overloaded, "there is too little memory to hash a password"};
   }
-  return fmt::format("scrypt:{:02x}", fmt::join(hash, ""));
+  return "scrypt:" + to_hex(hash);
 }
 
 }  // namespace

@@ -1,11 +1,11 @@
 #include "common/cluster/http/websocket.hpp"
 
-#include <openssl/evp.h>
 #include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
 
+#include "common/base/encoding.hpp"
 #include "common/base/text.hpp"
 
 namespace hyps::http {
@@ -42,9 +42,7 @@ std::string accepted_key(const std::string& key) {
   const std::string text = key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   std::array<unsigned char, SHA_DIGEST_LENGTH> hash{};
   ::SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), hash.data());
-  std::array<unsigned char, 2 * hash.size()> base64{};
-  return {base64.data(),
-          base64.data() + ::EVP_EncodeBlock(base64.data(), hash.data(), hash.size())};
+  return to_base64({reinterpret_cast<const char*>(hash.data()), hash.size()});
 }
 
 }  // namespace

@@ -20,6 +20,7 @@
 #include <utility>
 
 #include "common/base/descriptor.hpp"
+#include "common/base/encoding.hpp"
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
 #include "common/base/json.hpp"
@@ -420,7 +421,7 @@ Result<std::string> key_digest_in(const fs::path& certificate) {
   if (X509_pubkey_digest(read.get(), EVP_sha256(), digest.data(), nullptr) != 1) {
     return failed("read the key in " + certificate.string());
   }
-  return fmt::format("{:02x}", fmt::join(digest, ""));
+  return to_hex(digest);
 }
 
 Result<std::string> sign_text(const fs::path& key, std::string_view text) {
@@ -434,20 +435,19 @@ Result<std::string> sign_text(const fs::path& key, std::string_view text) {
     return failed("sign with " + key.string());
   }
   signature.resize(size);
-  return fmt::format("{:02x}", fmt::join(signature, ""));
+  return to_hex(signature);
 }
 
 Status verify_text(const fs::path& certificate, std::string_view text, std::string_view signature) {
   HYPS_TRY(const Certificate holder, read_certificate(certificate));
   const DigestContext context(EVP_MD_CTX_new());
-  std::vector<unsigned char> bytes(signature.size());
-  std::size_t size = 0;
+  const std::string bytes = from_hex(signature);
   const bool is_signed =
-      OPENSSL_hexstr2buf_ex(bytes.data(), bytes.size(), &size, std::string(signature).c_str(), 0) &&
       EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr,
                            X509_get0_pubkey(holder.get())) == 1 &&
-      EVP_DigestVerify(context.get(), bytes.data(), size,
-                       reinterpret_cast<const unsigned char*>(text.data()), text.size()) == 1;
+      EVP_DigestVerify(context.get(), reinterpret_cast<const unsigned char*>(bytes.data()),
+                       bytes.size(), reinterpret_cast<const unsigned char*>(text.data()),
+                       text.size()) == 1;
   ERR_clear_error();
   return is_signed ? Status() : invalid("it is not signed by " + certificate.string());
 }

@@ -8,6 +8,8 @@
 #include <array>
 #include <new>
 
+#include "common/base/encoding.hpp"
+
 namespace hyps::seal {
 
 namespace {
@@ -25,12 +27,7 @@ std::string pseudonym(std::string_view key, std::string_view name) {
            nullptr) == nullptr) {
     throw std::bad_alloc();
   }
-  std::string text(1, kMark);
-  for (std::size_t i = 0; text.size() < kPseudonymBytes; ++i) {
-    text += kDigits[code[i] >> 4U];
-    text += kDigits[code[i] & 0xfU];
-  }
-  return text;
+  return kMark + to_hex(code).substr(0, kPseudonymBytes - 1);
 }
 
 bool is_pseudonym(std::string_view text) {

@@ -5,22 +5,9 @@
 #include <array>
 #include <cstdlib>
 
-#include "common/base/child_process.hpp"
 #include "common/base/ids.hpp"
 
 namespace hyps::service {
-
-namespace {
-
-std::filesystem::path user_cache() {
-  if (const std::string cache = environment("XDG_CACHE_HOME"); !cache.empty()) return cache;
-  if (const std::string home = environment("HOME"); !home.empty() && home != "/") {
-    return std::filesystem::path(home) / ".cache";
-  }
-  return std::filesystem::temp_directory_path();
-}
-
-}  // namespace
 
 void declare(runtime::Schema& schema, runtime::LogConfig& config) {
   schema.choice("log_level", &config.level, {"debug", "info", "warn", "error"},
@@ -52,7 +39,5 @@ Status check_id(const std::string& id) {
   return Error{ErrorKind::invalid,
                "id '" + id + "' is not a valid name: use 1 to 64 of A-Z a-z 0-9 . _ -"};
 }
-
-std::filesystem::path cache_folder(const std::string& id) { return user_cache() / "hyps" / id; }
 
 }  // namespace hyps::service

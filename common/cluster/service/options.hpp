@@ -16,7 +16,5 @@ void declare_compression(runtime::Schema& schema, std::string* compression);
 void declare_fallbacks(runtime::Schema& schema, runtime::BrokerConfig& broker);
 Status check_id(const std::string& id);
 std::string host_name();
-// hyps/<id> in the user's cache folder.
-std::filesystem::path cache_folder(const std::string& id);
 
 }  // namespace hyps::service

@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "common/base/cache_folder.hpp"
+#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 
 namespace hyps::bus {
@@ -101,13 +103,8 @@ Address LeaderTracker::update() {
 }
 
 fs::path control_nodes_folder() {
-  for (const auto& [variable, below] :
-       {std::pair("CACHE_DIRECTORY", ""), std::pair("XDG_CACHE_HOME", "hyps"),
-        std::pair("HOME", ".cache/hyps")}) {
-    const char* folder = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): before threads
-    if (folder != nullptr && *folder != '\0') return fs::path(folder) / below / ".control-nodes";
-  }
-  return {};
+  const fs::path folder = environment("CACHE_DIRECTORY", user_cache_folder().value_or(""));
+  return folder.empty() ? folder : folder / ".control-nodes";
 }
 
 }  // namespace hyps::bus

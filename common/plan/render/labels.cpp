@@ -5,13 +5,10 @@
 #include <algorithm>
 
 #include "common/base/units.hpp"
+#include "common/base/utf8.hpp"
 #include "common/model/cnn/limits.hpp"
 
 namespace hyps::partition {
-
-namespace {
-bool starts_code_point(char c) { return (static_cast<unsigned char>(c) & 0xc0U) != 0x80U; }
-}  // namespace
 
 std::string threshold_label(const Threshold& threshold) {
   if (threshold.value <= 0) return "none";
@@ -51,19 +48,9 @@ std::string edge_label(const std::vector<cnn::Value>& values) {
   return outside ? "-" : format_bytes(bytes_of(values));
 }
 
-std::size_t displayed_width(const std::string& text) {
-  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), starts_code_point));
-}
-
 std::string shortened(const std::string& text, std::size_t width) {
   if (displayed_width(text) <= width) return text;
-  std::string cut;
-  std::size_t points = 0;
-  for (const char c : text) {
-    if (starts_code_point(c) && ++points >= width) break;
-    cut += c;
-  }
-  return cut + "…";
+  return std::string(cut_to_width(text, std::max<std::size_t>(width, 1) - 1)) + "…";
 }
 
 }  // namespace hyps::partition

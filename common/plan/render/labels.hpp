@@ -9,13 +9,12 @@
 namespace hyps::partition {
 
 std::string threshold_label(const Threshold& threshold);  // "30.00 M parameters", "none"
-// "conv1_1 … pool5 (18)", or shorter where that is wider than `width` code points.
+// "conv1_1 … pool5 (18)", or shorter where that is wider than `width` columns.
 std::string layers_label(const Partition& partition, std::size_t width);
 std::int64_t bytes_of(const std::vector<cnn::Value>& values);
 std::string edge_label(const std::vector<cnn::Value>& values);  // "12.2 MB"; "-" for @image
 
-std::size_t displayed_width(const std::string& text);  // code points
-// Cut to `width` code points, the last one "…" where something was cut off.
+// Cut to `width` columns, the last one "…" where something was cut off.
 std::string shortened(const std::string& text, std::size_t width);
 
 }  // namespace hyps::partition

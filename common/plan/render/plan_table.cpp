@@ -5,6 +5,7 @@
 #include <set>
 
 #include "common/base/units.hpp"
+#include "common/base/utf8.hpp"
 #include "common/model/cnn/limits.hpp"
 #include "common/plan/partition/regions.hpp"
 #include "common/plan/render/labels.hpp"

@@ -1,12 +1,13 @@
 #include "common/vision/drawing/font.hpp"
 
 #include <algorithm>
-#include <bit>
 #include <cmath>
 
 #define STBTT_STATIC
 #define STB_TRUETYPE_IMPLEMENTATION
 #include <stb/stb_truetype.h>
+
+#include "common/base/utf8.hpp"
 
 asm(".pushsection .rodata\n"
     ".balign 16\n"
@@ -17,22 +18,6 @@ extern "C" __attribute__((visibility("hidden"))) const unsigned char kEmbeddedFo
 
 namespace hyps::drawing {
 namespace {
-
-// Removes the first character from nonempty `text`. Invalid UTF-8 gives the replacement character.
-int take_code_point(std::string_view& text) {
-  constexpr int kReplacement = 0xFFFD;
-  const auto lead = static_cast<unsigned char>(text.front());
-  text.remove_prefix(1);
-  const int length = std::countl_one(lead);
-  if (length == 1 || length > 4) return kReplacement;
-  int code = lead & (0x7F >> length);
-  for (int i = 1; i < length; ++i) {
-    if (text.empty() || (text.front() & 0xC0) != 0x80) return kReplacement;
-    code = code << 6 | (text.front() & 0x3F);
-    text.remove_prefix(1);
-  }
-  return code;
-}
 
 void add_glyph(const stbtt_fontinfo& font, float scale, int code, int pen, int baseline,
                TextImage& line) {
@@ -66,7 +51,7 @@ TextImage render_text(std::string_view text, int height, int max_width) {
   std::vector<std::pair<int, int>> glyphs;
   int pen = margin;
   while (!text.empty() && pen < max_width) {
-    glyphs.emplace_back(take_code_point(text), pen);
+    glyphs.emplace_back(static_cast<int>(take_code_point(text).value_or(U'\ufffd')), pen);
     int advance = 0;
     stbtt_GetCodepointHMetrics(&font, glyphs.back().first, &advance, nullptr);
     pen += pixels(advance);

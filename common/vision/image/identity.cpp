@@ -6,18 +6,16 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "common/base/encoding.hpp"
 #include "common/vision/image/payload.hpp"
 
 namespace hyps::image {
 namespace {
 
 std::string sha256_of(const Blob& file) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
   SHA256(reinterpret_cast<const unsigned char*>(file.data()), file.size(), digest.data());
-  std::string hex;
-  for (const unsigned byte : digest) hex += {kDigits[byte / 16], kDigits[byte % 16]};
-  return hex;
+  return to_hex(digest);
 }
 
 // Keeps nothing else of the document, which may be large or deeply nested.

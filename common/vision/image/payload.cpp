@@ -5,21 +5,13 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/encoding.hpp"
 #include "common/vision/image/decoders.hpp"
 
 namespace hyps::image {
 namespace {
 
 constexpr std::size_t kNowhere = std::string_view::npos;
-
-// Accepts the standard and the URL-safe alphabet. Returns -1 for other characters.
-int base64_digit(char c) {
-  if (c >= 'A' && c <= 'Z') return c - 'A';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-  if (c >= '0' && c <= '9') return c - '0' + 52;
-  if (c == '+' || c == '-') return 62;
-  return c == '/' || c == '_' ? 63 : -1;
-}
 
 // 0 beyond the end.
 std::size_t octet(std::string_view bytes, std::size_t at) {
@@ -86,20 +78,7 @@ Blob image_in_base64(std::string_view text) {
   std::string plain;
   if (text.find('%') != kNowhere || text.find('\\') != kNowhere) text = plain = unescaped(text);
   if (text.starts_with("data:")) text.remove_prefix(text.find(',') + 1);
-  std::string bytes;
-  unsigned pending = 0;
-  unsigned bits = 0;
-  for (const char c : text.substr(0, text.find_last_not_of("= \r\n\0"sv) + 1)) {
-    if (c == '\r' || c == '\n') continue;
-    const int digit = base64_digit(c);
-    if (digit < 0) return {};
-    pending = pending << 6U | static_cast<unsigned>(digit);
-    bits += 6;
-    if (bits < 8) continue;
-    bits -= 8;
-    bytes += static_cast<char>(pending >> bits);
-  }
-  const Blob file = Blob::of(std::move(bytes));
+  const Blob file = Blob::of(from_base64(text.substr(0, text.find_last_not_of("= \r\n\0"sv) + 1)));
   return looks_like_image(file) ? file : Blob();
 }
 

@@ -1,6 +1,6 @@
 # A shared library cannot link the static ones, so it compiles the few files that it needs.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp ../*.cpp)
-foreach(file base/ids cluster/messaging/topics cluster/transport/bus cluster/transport/mosquitto_properties
+foreach(file base/encoding base/ids cluster/messaging/topics cluster/transport/bus cluster/transport/mosquitto_properties
         vision/image/identity vision/image/payload vision/image/signatures)
   list(APPEND sources ${PROJECT_SOURCE_DIR}/common/${file}.cpp)
 endforeach()

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "common/base/cache_folder.hpp"
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -79,7 +80,7 @@ Result<int> run(const Cli& cli, const ProfileOptions& options) {
   const profile::Device device{options.threads, engine::kernels_named(options.engine)};
   const std::string name = profile::name_of(device);
   const fs::path folder =
-      options.folder.empty() ? service::cache_folder("profiles") : fs::path(options.folder);
+      options.folder.empty() ? cache_folder("profiles") : fs::path(options.folder);
   std::error_code exists;
   fs::create_directories(folder, exists);
   const fs::path samples = folder / (options.worker + ".csv");

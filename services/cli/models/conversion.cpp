@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/cache_folder.hpp"
 #include "common/base/descriptor.hpp"
 #include "common/base/digest.hpp"
 #include "common/base/file.hpp"
@@ -14,7 +15,6 @@
 #include "common/base/text.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/model/pretrained/pretrained.hpp"
-#include "services/cli/models/hugging_face.hpp"
 #include "services/cli/models/transformers_files.hpp"
 
 namespace hyps::cli {
@@ -107,7 +107,7 @@ Result<fs::path> convert(const fs::path& folder, const cnn::Shape& input) {
   }
   stamp = digest_of(stamp).hex();
   const fs::path place =
-      cache_folder() / "converted" / digest_of(fs::canonical(folder, error).native()).hex();
+      cache_folder("converted") / digest_of(fs::canonical(folder, error).native()).hex();
   const fs::path file = place / stamp / "model.onnx";
   if (hold(file)) return file;
   fs::create_directories(place, error);

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <openssl/evp.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -11,7 +10,9 @@
 #include <nlohmann/json.hpp>
 #include <regex>
 
+#include "common/base/cache_folder.hpp"
 #include "common/base/child_process.hpp"
+#include "common/base/encoding.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
@@ -88,10 +89,10 @@ bool has_checksum(const fs::path& file, const std::string& checksum) {
     EVP_DigestUpdate(context.get(), piece.data(), static_cast<std::size_t>(in.gcount()));
   std::vector<unsigned char> digest(checksum.size() / 2);
   EVP_DigestFinal_ex(context.get(), digest.data(), nullptr);
-  return fmt::format("{:02x}", fmt::join(digest, "")) == checksum;
+  return to_hex(digest) == checksum;
 }
 
-fs::path folder_of(const std::string& name) { return cache_folder() / "hugging-face" / name; }
+fs::path folder_of(const std::string& name) { return cache_folder("hugging-face") / name; }
 
 Status create_cache(const fs::path& folder) {
   std::error_code error;
@@ -103,10 +104,6 @@ Status create_cache(const fs::path& folder) {
 }
 
 }  // namespace
-
-fs::path cache_folder() {
-  return fs::path(environment("XDG_CACHE_HOME", environment("HOME", "/tmp") + "/.cache")) / "hyps";
-}
 
 fs::path Repository::folder() const { return folder_of(name_) / commit_; }
 

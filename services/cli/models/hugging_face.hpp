@@ -9,9 +9,6 @@
 
 namespace hyps::cli {
 
-// The folder below which hyps keeps what it downloads and converts.
-std::filesystem::path cache_folder();
-
 class Repository {
  public:
   // `name` is OWNER/NAME. It asks the server which commit the revision is, and falls back to the

@@ -8,10 +8,10 @@
 #include <cstdio>
 #include <sstream>
 
+#include "common/base/cache_folder.hpp"
 #include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/units.hpp"
-#include "services/cli/models/hugging_face.hpp"
 
 namespace hyps::cli {
 
@@ -94,7 +94,7 @@ Result<fs::path> coco_labels_file() {
 
 Result<fs::path> fetched(const Network& network) {
   HYPS_TRY(const fs::path models, folder());
-  const fs::path target = cache_folder() / "models";
+  const fs::path target = cache_folder("models");
   const fs::path file = target / (network.name + ".onnx");
   if (!fs::exists(file)) {
     fmt::print(stderr, "fetching {}, {}, {}\n", network.name, format_bytes(network.bytes),

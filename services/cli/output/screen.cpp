@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <sstream>
 
+#include "common/base/utf8.hpp"
+
 namespace hyps::cli {
 
 namespace {
@@ -27,16 +29,6 @@ Part part_of(const ScreenPart& given) {
   std::istringstream text(given.table);
   for (std::string line; std::getline(text, line);) part.lines.push_back(line);
   return part;
-}
-
-// So many characters of UTF-8.
-std::string cut(const std::string& line, std::size_t columns) {
-  std::size_t width = 0;
-  for (std::size_t at = 0; at < line.size(); ++at) {
-    const bool begins = (static_cast<unsigned char>(line[at]) & 0xc0U) != 0x80U;
-    if (begins && ++width > columns) return line.substr(0, at);
-  }
-  return line;
 }
 
 }  // namespace
@@ -64,7 +56,7 @@ std::string fitted(const std::vector<ScreenPart>& tables, const ScreenSize& size
   }
   lines.resize(std::min(lines.size(), size.rows));
   std::string text;
-  for (const std::string& line : lines) text += cut(line, size.columns) + '\n';
+  for (const std::string& line : lines) text.append(cut_to_width(line, size.columns)) += '\n';
   return text;
 }
 

@@ -4,18 +4,11 @@
 #include <cctype>
 
 #include "common/base/printable.hpp"
+#include "common/base/utf8.hpp"
 
 namespace hyps::cli {
 
 namespace {
-
-// Columns of a terminal that a UTF-8 text takes (one for each code point; nothing wider is
-// printed).
-std::size_t width(const std::string& text) {
-  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) {
-    return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
-  }));
-}
 
 bool is_number(const std::string& text) {
   return !text.empty() && (std::isdigit(static_cast<unsigned char>(text[0])) != 0 || text == "-");
@@ -49,7 +42,7 @@ std::string Table::take_text(const std::vector<std::string>& optional) {
   for (const auto& row : part.rows_) {
     for (std::size_t i = 0; i < row.size(); ++i) {
       std::size_t& known = widths_[part.rows_[0][i]];
-      known = std::max({known, width(row[i]), reserved_[part.rows_[0][i]]});
+      known = std::max({known, displayed_width(row[i]), reserved_[part.rows_[0][i]]});
     }
   }
   for (std::size_t i = 0; part.rows_.size() > 1 && i < part.rows_[0].size(); ++i)
@@ -79,13 +72,14 @@ std::string Table::text() const {
   std::vector<bool> right(columns);
   for (std::size_t column = 0; column < columns; ++column) {
     right[column] = is_right(column);
-    for (const auto& row : rows_) widths[column] = std::max(widths[column], width(row[column]));
+    for (const auto& row : rows_)
+      widths[column] = std::max(widths[column], displayed_width(row[column]));
   }
   std::string out;
   for (const auto& row : rows_) {
     std::string line;
     for (std::size_t column = 0; column < columns; ++column) {
-      const std::string padding(widths[column] - width(row[column]), ' ');
+      const std::string padding(widths[column] - displayed_width(row[column]), ' ');
       line += right[column] ? padding + row[column] : row[column] + padding;
       line += "  ";
     }

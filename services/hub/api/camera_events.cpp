@@ -7,12 +7,12 @@
 #include <iterator>
 #include <utility>
 
+#include "common/base/encoding.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/protocol/file_parts.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/home_assistant/messages.hpp"
-#include "services/hub/api/pictures.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

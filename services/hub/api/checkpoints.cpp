@@ -3,9 +3,9 @@
 #include <cmath>
 #include <cstring>
 
+#include "common/base/encoding.hpp"
 #include "common/model/cnn/npy.hpp"
 #include "services/hub/api/job_answers.hpp"
-#include "services/hub/api/pictures.hpp"
 #include "services/hub/storage/job_store.hpp"
 #include "services/hub/storage/keys.hpp"
 

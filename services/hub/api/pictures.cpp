@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/encoding.hpp"
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
 #include "services/hub/api/cameras.hpp"
@@ -42,24 +43,6 @@ void make_small(Io& io, const Replier& reply, const json& answer, const Result<B
 }
 
 }  // namespace
-
-// RFC 4648, section 4.
-std::string to_base64(std::string_view bytes) {
-  constexpr std::string_view kDigits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    const std::string_view group = bytes.substr(at, 3);
-    std::uint32_t bits = 0;
-    for (std::size_t i = 0; i < 3; ++i) {
-      bits = bits << 8U | (i < group.size() ? static_cast<std::uint8_t>(group[i]) : 0U);
-    }
-    for (std::size_t i = 0; i < 4; ++i) {
-      text += i <= group.size() ? kDigits[bits >> (18U - 6U * i) & 63U] : '=';
-    }
-  }
-  return text;
-}
 
 void answer_of_pictures(const State& s, const ClientRecords& records, const Question& question,
                         const Replier& reply) {

@@ -14,6 +14,4 @@ void answer_of_pictures(const State& s, const ClientRecords& records, const Ques
 // A job's picture, small, with its classes or boxes. One at a time is made.
 void answer_of_picture(const State& s, Io& io, const Question& question, const Replier& reply);
 
-std::string to_base64(std::string_view bytes);
-
 }  // namespace hyps::hub

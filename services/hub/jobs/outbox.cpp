@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "services/hub/storage/hex.hpp"
+#include "common/base/encoding.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

@@ -4,10 +4,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/encoding.hpp"
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
 #include "common/model/cnn/limits.hpp"
-#include "services/hub/storage/hex.hpp"
 
 namespace hyps::hub {
 

@@ -56,8 +56,8 @@ std::vector<Sample> samples() {
        "11 names for 10 classes"},
       {"Utf16", run(kShapes, kStar, {"--labels", "CASES/labels-utf16.txt"}), 0,
        "Stern, fünfzackig"},
-      {"Windows1252", run(kShapes, kStar, {"--labels", "CASES/labels-cp1252.txt"}), 0,
-       "Stern, fünfzackig"},
+      {"Windows1252", run(kShapes, kStar, {"--labels", "CASES/labels-cp1252.txt"}), 4,
+       "is not UTF-8, but perhaps Windows-1252"},
   };
 }
 

@@ -1,14 +1,16 @@
 #include "common/base/text.hpp"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
+#include "common/base/utf8.hpp"
 
 namespace hyps {
 namespace {
 
 using namespace std::string_view_literals;
+using testing::HasSubstr;
 
 std::string text_of(std::string_view bytes) {
   const auto text = plain_text(bytes);
@@ -23,18 +25,40 @@ TEST(PlainText, IsTheSameHoweverItWasSaved) {
   EXPECT_EQ(text_of("Käse\r€ 😀\r"), plain);
   EXPECT_EQ(text_of("\xff\xfeK\0\xe4\0s\0e\0\n\0\xac\x20 \0\x3d\xd8\x00\xde\n\0"sv), plain);
   EXPECT_EQ(text_of("\xfe\xff\0K\0\xe4\0s\0e\0\n\x20\xac\0 \xd8\x3d\xde\x00\0\n"sv), plain);
-  EXPECT_EQ(text_of("K\0\xe4\0s\0e\0\n\0"sv), "Käse\n") << "no byte order mark";
-  EXPECT_EQ(text_of("\0K\0\xe4\0s\0e\0\n"sv), "Käse\n");
-  EXPECT_EQ(text_of("K\xe4se \x80 \x93x\x94"), "Käse € “x”") << "Windows-1252";
   EXPECT_EQ(text_of(""), "");
 }
 
-TEST(PlainText, IsNoneOfWhatIsNoText) {
+TEST(PlainText, SaysWhyItRefusesOtherBytes) {
+  EXPECT_EQ(
+      text_of("Brot\r\nK\xe4se \x80"),
+      "refused: line 2 is not UTF-8, but perhaps Windows-1252 (ANSI); save the text as UTF-8");
   for (const std::string_view bytes :
-       {"\x89PNG\r\n\x1a\n\0\0\0\rIHDR"sv, "\xff\xfe\0"sv, "\xff\xfe\0\xdc"sv, "a\0\0\0b\0\0\0"sv,
-        "K\xe4se \x81"sv, "\xff\xfe\x3d\xd8"sv}) {
-    EXPECT_EQ(text_of(bytes).rfind("refused: the text is not UTF-8", 0), 0U) << bytes;
+       {"K\0\xe4\0s\0e\0\n\0"sv, "\0K\0\xe4\0s\0e\0\n"sv, "\x89PNG\r\n\x1a\n\0\0\0\rIHDR"sv,
+        "a\0\0\0b\0\0\0"sv, "\xff\xfe\0\0x\0\0\0"sv}) {
+    EXPECT_THAT(text_of(bytes), HasSubstr("binary, or UTF-16 without a byte order mark"));
   }
+  for (const std::string_view bytes : {"\xff\xfe\0"sv, "\xff\xfe\0\xdc"sv, "\xff\xfe\x3d\xd8"sv}) {
+    EXPECT_THAT(text_of(bytes), HasSubstr("damaged UTF-16"));
+  }
+}
+
+TEST(Utf8, HasNoSurrogatesOverlongFormsOrTruncatedCharacters) {
+  for (const std::string bytes : {"\xed\xa0\x80", "\xc0\xaf", "\xe0\x80\xaf", "\xf0\x80\x80\xaf",
+                                  "\xf4\x90\x80\x80", "\xe2\x82", "\x80"}) {
+    EXPECT_EQ(valid_utf8_length("ä" + bytes), 2U);
+    EXPECT_THAT(text_of(bytes), HasSubstr("line 1 is not UTF-8"));
+    EXPECT_THAT(text_of("\xef\xbb\xbf" + bytes), HasSubstr("line 1 is not UTF-8"));
+    EXPECT_EQ(printable(bytes).size(), 4 * bytes.size());
+  }
+}
+
+TEST(Utf8, IsMeasuredInColumns) {
+  EXPECT_EQ(displayed_width("Käse…"), 5U);
+  EXPECT_EQ(displayed_width("前门 😀"), 7U);
+  EXPECT_EQ(displayed_width("e\u0301\xff"), 2U);
+  EXPECT_EQ(cut_to_width("a前门", 4), "a前");
+  EXPECT_EQ(cut_to_width("a前门", 5), "a前门");
+  EXPECT_EQ(cut_to_width("e\u0301x", 1), "e\u0301");
 }
 
 TEST(PlainText, OfAFileNamesTheFile) {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "services/cli/output/table.hpp"
+
 namespace hyps::cli {
 namespace {
 
@@ -21,6 +23,14 @@ TEST(Screen, TakesRowsFromTheLongestTableAndSaysSo) {
 }
 
 TEST(Screen, CutsLinesByCharacters) { EXPECT_EQ(fitted({ScreenPart{"ä→€x\n"}}, {24, 3}), "ä→€\n"); }
+
+TEST(Screen, CountsTwoColumnsForAChineseCharacter) {
+  Table table({"CAMERA", "STATE"});
+  table.add({"前门", "on"});
+  table.add({"后面的花园", "off"});
+  EXPECT_EQ(table.text(), "CAMERA      STATE\n前门        on\n后面的花园  off\n");
+  EXPECT_EQ(fitted({{table.text()}}, {24, 5}), "CAMER\n前门 \n后面\n");
+}
 
 }  // namespace
 }  // namespace hyps::cli

@@ -3,8 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/encoding.hpp"
 #include "common/base/json.hpp"
-#include "services/hub/storage/hex.hpp"
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/records.hpp"
 #include "services/hub/storage/restore.hpp"
