@@ -32,7 +32,7 @@ case $system$release in
     versioned=(
       librocksdb9.10 libdnnl3.6 libxnnpack0.20241108 libonnx1t64 libprotobuf32t64
       libpng16-16t64 libzip5 libspdlog1.15 libfmt10 libyaml-cpp0.8 libutf8proc3
-      libheif-plugin-libde265 libssl3t64
+      libheif-plugin-libde265 libssl3t64 libcurl4t64
     )
     openmp=libomp-19-dev
     test_versioned=(libclang-rt-19-dev docker-cli)
@@ -40,7 +40,7 @@ case $system$release in
   *)
     versioned=(
       librocksdb7.8 libdnnl2 libxnnpack0 libonnx1 libprotobuf32
-      libpng16-16 libzip4 libspdlog1.10 libfmt9 libyaml-cpp0.7 libssl3 libutf8proc2
+      libpng16-16 libzip4 libspdlog1.10 libfmt9 libyaml-cpp0.7 libssl3 libutf8proc2 libcurl4
     )
     openmp=libomp-14-dev
     test_versioned=(libclang-rt-14-dev)
@@ -63,7 +63,7 @@ build=(
   libstb-dev fonts-dejavu-core
   libspdlog-dev libfmt-dev libyaml-cpp-dev libxxhash-dev libzstd-dev libutf8proc-dev
   libcereal-dev nlohmann-json3-dev libcli11-dev libeigen3-dev
-  prometheus-cpp-dev libboost-dev libzmq3-dev
+  prometheus-cpp-dev libboost-dev libzmq3-dev libcurl4-openssl-dev
   libgtest-dev libgmock-dev
 )
 dev=(clang lld)

@@ -4,6 +4,7 @@
 #include <cereal/types/string.hpp>
 #include <cereal/types/utility.hpp>
 #include <cereal/types/vector.hpp>
+#include <mutex>
 #include <sstream>
 
 namespace hyps::control {

@@ -1,54 +1,68 @@
-// An HTTP/1.1 client with one persistent connection and, given an identity, mutual TLS.
+// An HTTP client over libcurl, which keeps its connection between calls.
 #pragma once
 
-#include <openssl/types.h>
-
+#include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
+#include <optional>
+#include <stop_token>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include "common/cluster/http/socket.hpp"
+#include "common/cluster/http/server.hpp"
 
 namespace hyps::http {
 
+// One thread at a time may make calls.
 class Client {
  public:
-  // Any server with a certificate of the authority is accepted, whatever its name.
+  // Calls any URL. It trusts the system's authorities, and uses the environment's proxy for
+  // hosts other than this one.
+  Client() = default;
+  // Calls paths of one server, never through a proxy. Given an identity, it uses mutual TLS, and
+  // accepts any server with a certificate of the identity's authority, whatever its name.
   Client(Address server, Identity identity);
 
-  // Receives the body that has arrived so far, and may remove what it has used. If it returns
-  // false, the connection is closed, and the reply ends there.
+  // Receives as much of a successful reply's body as has arrived, and may remove what it has used.
+  // If it returns false, the connection is closed, and the reply ends there.
   using OnBody = std::function<bool(std::string&)>;
 
-  // One thread at a time may call this. Errors: disconnected, if the request may or may not have
-  // been executed; invalid, for the identity's files.
+  enum class Method { get, head, post };
+  struct Call {
+    Method method = Method::get;
+    std::string target;                     // A URL, or a path of the client's server.
+    std::vector<std::string> headers = {};  // "Name: value"
+    std::vector<std::string_view> body = {};
+    std::uint64_t max_reply_bytes = 1U << 30U;  // What `on_body` has removed does not count.
+    Milliseconds timeout{0};                    // With 0, only a minute of silence ends the call.
+    bool follows_redirects = false;             // Other hosts do not get the Authorization header.
+    std::uint64_t resume_from = 0;
+    OnBody on_body = {};
+  };
+
+  // A body is never sent twice. The reply has the headers of its redirects too, with names in lower
+  // case. From status 400 on, it is returned even if it is incomplete. No error quotes the target.
+  // Errors: disconnected, if the request may or may not have been executed; unsupported, if the
+  // server cannot resume; invalid, for the identity's files; io, if libcurl is missing.
+  Result<Reply> call(const Call& call);
   Result<Reply> post(const std::string& path, std::string_view body, Milliseconds timeout,
                      const OnBody& on_body = {});
-  struct Call {
-    const char* method;
-    std::string path;
-    std::string headers;  // Each ends with CR LF.
-    std::vector<std::string_view> body;
-    std::uint64_t max_reply_bytes;
-  };
-  // The general form of post(). The reply's headers have names in lower case.
-  Result<Reply> call(const Call& call, Milliseconds timeout, const OnBody& on_body = {});
+  // Whether the server broke the connection during the last call.
+  [[nodiscard]] bool was_reset() const { return was_reset_; }
   // Makes the running call and all later ones fail. It is thread-safe.
-  void cancel();
+  void cancel() { stop_.request_stop(); }
 
  private:
-  Status connect(Milliseconds timeout);
-  Result<Reply> read_reply(std::uint64_t max_bytes, const OnBody& on_body);
-  void reset(std::unique_ptr<Socket> socket);
-
-  const Address server_;
-  const Identity identity_;
-  std::shared_ptr<SSL_CTX> tls_;
-  std::mutex mutex_;  // Guards changes of the next two.
-  std::unique_ptr<Socket> socket_;
-  bool is_cancelled_ = false;
+  std::optional<Address> server_;
+  Identity identity_;
+  std::shared_ptr<void> connections_;  // libcurl's multi handle.
+  std::stop_source stop_;
+  bool was_reset_ = false;
 };
+
+// Escapes all but letters, digits, -._~ and the characters in `kept`. Both throw without libcurl.
+std::string percent_encoded(std::string_view text, std::string_view kept = {});
+std::string percent_decoded(const std::string& text);
 
 }  // namespace hyps::http

@@ -25,9 +25,7 @@ Result<std::shared_ptr<SSL_CTX>> client_context(const Identity& identity) {
     return invalid("cannot read " + identity.certificate + ", its key or its authority");
   }
   ::SSL_CTX_set_verify(tls.get(), SSL_VERIFY_PEER, nullptr);
-  // A Raspberry Pi 4 has no AES instructions.
-  ::SSL_CTX_set_ciphersuites(
-      tls.get(), "TLS_CHACHA20_POLY1305_SHA256:TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256");
+  ::SSL_CTX_set_ciphersuites(tls.get(), kCiphers);
   return tls;
 }
 
@@ -76,11 +74,6 @@ void Socket::accept_tls(SSL_CTX* context) {
 void Socket::connect_tls(SSL_CTX* context) {
   accept_tls(context);
   if (tls_ != nullptr) ::SSL_set_connect_state(tls_);
-}
-
-bool Socket::has_input() const {
-  pollfd one{fd_, POLLIN, 0};
-  return ::poll(&one, 1, 0) != 0;
 }
 
 bool Socket::begins_with_plain_http() const {

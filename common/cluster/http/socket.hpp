@@ -10,6 +10,10 @@
 
 namespace hyps::http {
 
+// A client's order of preference. A Raspberry Pi 4 has no AES instructions.
+inline constexpr const char* kCiphers =
+    "TLS_CHACHA20_POLY1305_SHA256:TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256";
+
 // It accepts any server with a certificate of the identity's authority, whatever its name.
 Result<std::shared_ptr<SSL_CTX>> client_context(const Identity& identity);
 
@@ -21,9 +25,8 @@ class Socket {
   Socket& operator=(const Socket&) = delete;
 
   static std::unique_ptr<Socket> connect(const Address& address, Milliseconds timeout);  // Or null.
-  void accept_tls(SSL_CTX* context);     // The first read performs the handshake.
-  void connect_tls(SSL_CTX* context);    // The first write performs the handshake.
-  [[nodiscard]] bool has_input() const;  // The end of the stream counts too.
+  void accept_tls(SSL_CTX* context);   // The first read performs the handshake.
+  void connect_tls(SSL_CTX* context);  // The first write performs the handshake.
   // Waits for the first byte, and leaves it unread.
   [[nodiscard]] bool begins_with_plain_http() const;
   [[nodiscard]] std::string peer() const;  // Its IP address.

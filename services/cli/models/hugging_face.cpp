@@ -18,7 +18,8 @@
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
-#include "services/cli/models/curl_request.hpp"
+#include "common/cluster/http/client.hpp"
+#include "services/cli/output/progress.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -47,10 +48,41 @@ Error offline() {
   return {ErrorKind::not_found, "it is not in the cache, and HF_HUB_OFFLINE is set"};
 }
 
-Request request_for(const std::string& path) {
+// The errors are not_found (the server refuses the request), disconnected, and those of the client.
+Result<http::Reply> ask(http::Client::Call call) {
   std::string endpoint = environment("HF_ENDPOINT", "https://huggingface.co");
   if (endpoint.ends_with('/')) endpoint.pop_back();
-  return {endpoint + "/" + path, environment("HF_TOKEN")};
+  const std::string token = environment("HF_TOKEN");
+  if (printable(token) != token) return invalid("the token has a character that no token has");
+  if (!token.empty()) call.headers = {"Authorization: Bearer " + token};
+  call.target = endpoint + "/" + call.target;
+  call.follows_redirects = true;
+  HYPS_TRY(http::Reply reply, http::Client().call(call));
+  if (reply.status < 400) return reply;
+  const bool is_refused = reply.status == 401 || reply.status == 403 || reply.status == 404;
+  return Error{is_refused ? ErrorKind::not_found : ErrorKind::disconnected,
+               fmt::format("the server replies with status {}", reply.status)};
+}
+
+// Continues `file` where it ends, or starts again if the server cannot do that.
+Status continue_download(const std::string& path, const fs::path& file, std::uint64_t bytes) {
+  Progress progress("downloading");
+  std::error_code error;
+  std::uint64_t size = fs::exists(file, error) ? fs::file_size(file, error) : 0;
+  if (size > 0 && size >= bytes) return {};
+  std::ofstream out(file, std::ios::binary | std::ios::app);
+  const auto save = [&](std::string& part) {
+    out << part << std::flush;
+    progress.show(std::min(size += part.size(), bytes), bytes);
+    part.clear();
+    return out.good();
+  };
+  const auto reply = ask({.target = path, .resume_from = size, .on_body = save});
+  if (!out) return Error{ErrorKind::io, "cannot write " + file.string() + "; is the disk full?"};
+  if (reply) return {};
+  const bool restarts =
+      reply.error().kind == ErrorKind::unsupported && size > 0 && fs::remove(file, error);
+  return restarts ? continue_download(path, file, bytes) : reply.error();
 }
 
 Error with_advice(Error error) {
@@ -59,20 +91,6 @@ Error with_advice(Error error) {
   if (error.kind == ErrorKind::disconnected)
     error = {ErrorKind::io, error.message + "; repeat the command, and it continues"};
   return error;
-}
-
-// A large file is redirected, and only the first reply's own headers then describe it.
-std::string header_of(const std::string& headers, const std::string& linked,
-                      const std::string& own) {
-  std::string value;
-  for (const std::string& line : split(lower_case(headers), '\n')) {
-    const std::string name = line.substr(0, line.find(':'));
-    if (name != linked && name != own) continue;
-    value =
-        std::regex_replace(line.substr(name.size(), 200), std::regex(R"(^:\s*(w/)?|["\s])"), "");
-    if (name == linked) break;
-  }
-  return value;
 }
 
 // Git names a small file by the SHA-1 of a header and its content, and Git LFS by its SHA-256.
@@ -136,17 +154,18 @@ Result<Repository> Repository::open(const std::string& name, const std::string& 
   const bool is_known = known && repository.read_listing(*known);
   if (is_known && (is_offline() || revision == repository.commit_)) return repository;
   if (is_offline()) return offline();
-  const auto listing = get_text(request_for("api/models/" + name + "/revision/" + escaped));
+  const auto listing =
+      ask({.target = "api/models/" + name + "/revision/" + escaped, .max_reply_bytes = 16U << 20U});
   if (!listing && is_known && listing.error().kind == ErrorKind::disconnected) {
     fmt::print(stderr, "using the cached copy of {}: {}\n", name, listing.error().message);
     return repository;
   }
   if (!listing) return with_advice(listing.error());
   repository.files_.clear();
-  HYPS_CHECK(repository.read_listing(*listing));
+  HYPS_CHECK(repository.read_listing(listing->text));
   HYPS_CHECK(create_cache(cached.parent_path()));
-  HYPS_CHECK(write_file(cached.parent_path() / repository.commit_, *listing));
-  repository.listing_ = *listing;
+  HYPS_CHECK(write_file(cached.parent_path() / repository.commit_, listing->text));
+  repository.listing_ = listing->text;
   repository.listing_file_ = cached;
   return repository;
 }
@@ -173,21 +192,25 @@ Status Repository::download(const std::string& file) const {
   (void)::flock(lock.number(), LOCK_EX);  // Another command may be downloading it.
   std::error_code error;
   if (fs::exists(target, error)) return {};
-  const Request request = request_for(name_ + "/resolve/" + commit_ + "/" + file);
-  const auto headers = get_headers(request);
-  if (!headers) return with_advice(headers.error());
-  const std::string checksum = header_of(*headers, "x-linked-etag", "etag");
+  const std::string path = name_ + "/resolve/" + commit_ + "/" + file;
+  auto head = ask({.method = http::Client::Method::head, .target = path});
+  if (!head) return with_advice(head.error());
+  // A large file is redirected, and only the redirect's own headers then describe it.
+  const auto header = [&all = head->headers](const char* linked, const char* own) {
+    return all[all.contains(linked) ? linked : own].substr(0, 200);
+  };
+  const std::string checksum =
+      std::regex_replace(lower_case(header("x-linked-etag", "etag")), std::regex("^w/|\""), "");
   if (!is_hex(checksum, kSha1Digits) && !is_hex(checksum, kSha256Digits))
     return Error{ErrorKind::io, "the server gives no checksum for it; check HF_ENDPOINT"};
   const std::uint64_t bytes =
-      std::strtoull(header_of(*headers, "x-linked-size", "content-length").c_str(), nullptr, 10);
+      std::strtoull(header("x-linked-size", "content-length").c_str(), nullptr, 10);
   if (bytes >= 1U << 20U)
     fmt::print(stderr, "downloading {}, {}\n", file,
                format_bytes(static_cast<std::int64_t>(bytes)));
   // What an earlier attempt has left may be damaged, so a mismatch earns a fresh start.
   for (int attempts = fs::exists(partial, error) ? 2 : 1; attempts > 0; --attempts) {
-    const bool is_whole = fs::exists(partial, error) && fs::file_size(partial, error) >= bytes;
-    if (const Status got = is_whole ? Status() : get_file(request, partial, bytes); !got)
+    if (const Status got = continue_download(path, partial, bytes); !got)
       return with_advice(got.error());
     if (has_checksum(partial, checksum)) {
       if (::fdatasync(Descriptor::for_writing(partial, 0, 0).number()) == 0)

@@ -1,19 +1,21 @@
 #include "services/cli/setup/secrets.hpp"
 
-#include <fmt/format.h>
 #include <fnmatch.h>
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 
 #include "common/base/child_process.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
+#include "common/cluster/http/client.hpp"
 #include "common/vision/video/address.hpp"
 
 namespace hyps::cli {
 namespace {
+
+using http::percent_decoded;
+using http::percent_encoded;
 
 std::string variable_for(const std::string& camera, const std::string& what) {
   std::string name = "CAMERA_" + camera + "_" + what;
@@ -28,36 +30,16 @@ std::string unique_name(const std::string& camera) {
   return camera + "_" + digest_of(camera).hex().substr(0, 6);
 }
 
-std::string percent_encoded(const std::string& text, std::string_view plain) {
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = std::isalnum(byte) != 0 || plain.find(c) != std::string::npos;
-    encoded += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
-  }
-  return encoded;
-}
-
-std::string percent_decoded(std::string text) {
-  for (std::size_t at = 0; at + 2 < text.size(); ++at) {
-    unsigned char byte = 0;
-    if (text[at] == '%' &&
-        std::from_chars(&text[at + 1], &text[at + 3], byte, 16).ptr == &text[at + 3])
-      text.replace(at, 3, 1, static_cast<char>(byte));
-  }
-  return text;
-}
-
 // Encodes the value for its place between these two parts of a URL.
 std::string encoded_for(const std::string& before, const std::string& value,
                         const std::string& after) {
   constexpr auto kNone = std::string::npos;
   if (before.find("://") == kNone) return value;
-  if (after.find('@') != kNone) return percent_encoded(value, "-._~");
+  if (after.find('@') != kNone) return percent_encoded(value);
   if (before.find('?') == kNone || !before.ends_with('=')) return value;
   // With 0.5.0, users had to encode such a value themselves.
   const bool is_encoded = percent_decoded(value) != value && value.find_first_of("&# ") == kNone;
-  return is_encoded ? value : percent_encoded(value, "-._~!$'()*,/:=?@");
+  return is_encoded ? value : percent_encoded(value, "!$'()*,/:=?@");
 }
 
 // The password of the URL's login, if it has one. The result points into the URL.

@@ -1,4 +1,4 @@
-// Posts a camera's events to a URL, with curl and on a thread of its own. Thread-safe.
+// Posts a camera's events to a URL, on a thread of its own. Thread-safe.
 #pragma once
 
 #include <condition_variable>

@@ -132,7 +132,8 @@ class KserveServer final : public Server {
       return Error{ErrorKind::unsupported,
                    fmt::format("results of the task {} cannot be tested", to_string(task))};
     }
-    HYPS_TRY(const http::Reply reply, client_.call({"GET", path_, {}, {}, 1U << 20U}, timeout));
+    HYPS_TRY(const http::Reply reply,
+             client_.call({.target = path_, .max_reply_bytes = 1U << 20U, .timeout = timeout}));
     if (reply.status == 404) {
       return invalid("it has no " + path_ + "; append /v2/models/NAME to the address");
     }
@@ -195,17 +196,18 @@ class KserveServer final : public Server {
                                        R"("parameters":{{"binary_data_output":true}}}})",
                                        data.size(), wanted_outputs_)
                   : head + R"("data":)" + list_text(tensor) + "}]}";
-    const std::string headers = is_binary ? fmt::format(
-                                                "Content-Type: application/octet-stream\r\n"
-                                                "Inference-Header-Content-Length: {}\r\n",
-                                                json.size())
-                                          : "Content-Type: application/json\r\n";
-    return client_.call({"POST",
-                         path_ + "/infer",
-                         headers,
-                         {json, is_binary ? data.text() : std::string_view()},
-                         static_cast<std::uint64_t>(max_bytes)},
-                        timeout);
+    http::Client::Call call{.method = http::Client::Method::post,
+                            .target = path_ + "/infer",
+                            .headers = {"Content-Type: application/json"},
+                            .body = {json},
+                            .max_reply_bytes = static_cast<std::uint64_t>(max_bytes),
+                            .timeout = timeout};
+    if (is_binary) {
+      call.headers = {"Content-Type: application/octet-stream",
+                      fmt::format("Inference-Header-Content-Length: {}", json.size())};
+      call.body.push_back(data.text());
+    }
+    return client_.call(call);
   }
 
   const std::string path_;
