@@ -21,7 +21,21 @@
 namespace hyps::cli {
 namespace {
 
-using Inspection = nlohmann::ordered_json;
+struct InspectedSetting {
+  std::string value;
+  std::string source;
+  bool is_guess = false;
+};
+using InspectedSettings = nlohmann::ordered_map<std::string, InspectedSetting>;
+
+struct Inspection {
+  onnx::Signature signature;
+  std::string error = {};  // If it is set, only the signature is known.
+  InspectedSettings settings = {};
+  std::int64_t weight_bytes = 0;
+  std::int64_t memory_bytes = 0;
+  std::vector<std::string> warnings = {};
+};
 
 std::string source_of_setting(const std::string& key, const Model& model) {
   if (model.inherited.contains(key)) return model.inherited.at(key);
@@ -41,7 +55,7 @@ std::string source_of_setting(const std::string& key, const Model& model) {
   return model.family + " defaults";
 }
 
-Inspection inspect_settings(const Model& model) {
+InspectedSettings inspect_settings(const Model& model) {
   const answer::Probability probability = model.reader.probability;
   const std::string yaml = fmt::format(
       "task: {}\n{}{}{}{}", answer::to_string(answer::task_of(model.reader, model.graph.outputs)),
@@ -50,38 +64,25 @@ Inspection inspect_settings(const Model& model) {
           : fmt::format("probability: {}\n", answer::to_string(probability)),
       model.windows.empty() ? "" : "windows: " + model.windows + "\n",
       answer::to_yaml(model.reader), image::to_yaml(model.preprocess));
-  Inspection settings;
+  InspectedSettings settings;
   for (const std::string& line : split(yaml, '\n')) {
     const std::size_t colon = line.find(": ");
     if (line.starts_with('#') || colon == std::string::npos) continue;
     const std::string key = line.substr(0, colon);
-    settings[key] = {{"value", line.substr(colon + 2)},
-                     {"source", source_of_setting(key, model)},
-                     {"guess", std::ranges::count(model.guessed, key) > 0}};
+    settings[key] = {line.substr(colon + 2), source_of_setting(key, model),
+                     std::ranges::count(model.guessed, key) > 0};
   }
   if (const auto& detector = model.reader.detector) {
     // For the sake of earlier releases, the stored `box` is not always the one in use.
     const answer::BoxCoding box = answer::layout_of(*detector, model.graph.outputs).box;
     if (box != answer::written_box(*detector)) {
-      settings["box"]["value"] = answer::to_string(box);
-      settings["box"]["source"] = model.family + " defaults";
+      InspectedSetting& shown = settings["box"];
+      shown.value = answer::to_string(box);
+      shown.source = model.family + " defaults";
     }
   }
-  settings["labels"] = {{"value", std::to_string(model.reader.labels.size())},
-                        {"source", model.labels_source},
-                        {"guess", false}};
+  settings["labels"] = {std::to_string(model.reader.labels.size()), model.labels_source};
   return settings;
-}
-
-Inspection inspect_signature(const onnx::Signature& signature) {
-  const auto list = [](const std::vector<onnx::DeclaredValue>& values) {
-    auto all = Inspection::array();
-    for (const auto& value : values) {
-      all.push_back({{"name", value.name}, {"type", value.type}, {"shape", value.shape}});
-    }
-    return all;
-  };
-  return {{"inputs", list(signature.inputs)}, {"outputs", list(signature.outputs)}};
 }
 
 Result<Inspection> inspect_model(const ModelFiles& files) {
@@ -96,53 +97,63 @@ Result<Inspection> inspect_model(const ModelFiles& files) {
     }
     return all;
   };
-  std::int64_t memory = 0;
-  for (const auto& part : plan.partitions) memory = std::max(memory, part.memory_bytes());
-  Inspection found =
-      inspect_signature({declared(model.graph.inputs), declared(model.graph.outputs)});
-  found["settings"] = inspect_settings(model);
-  found["weight_bytes"] = cnn::cost_of(model.graph).weight_bytes;
-  found["memory_bytes"] = memory;
-  found["warnings"] = model.warnings;
-  if (!model.guessed.empty()) found["warnings"].push_back(guess_notice(model));
+  Inspection found{.signature = {declared(model.graph.inputs), declared(model.graph.outputs)},
+                   .settings = inspect_settings(model),
+                   .weight_bytes = cnn::cost_of(model.graph).weight_bytes,
+                   .warnings = model.warnings};
+  for (const auto& part : plan.partitions)
+    found.memory_bytes = std::max(found.memory_bytes, part.memory_bytes());
+  if (!model.guessed.empty()) found.warnings.emplace_back(guess_notice(model));
   if (model.inherited.contains("resize") && !model.transformers.is_bilinear)
-    found["warnings"].push_back(
+    found.warnings.emplace_back(
         "hyps resizes bilinearly, unlike the model's own library, so scores differ slightly");
   if (model.inherited.contains("resize") && model.transformers.model_type == "detr")
-    found["warnings"].push_back(
+    found.warnings.emplace_back(
         "hyps stretches each image to the input, whereas Transformers keeps its proportions; "
         "choose a shape like your images' with --input");
   return found;
 }
 
+nlohmann::ordered_json json_of_inspection(const Inspection& found) {
+  using Object = nlohmann::ordered_json;
+  const auto list = [](const std::vector<onnx::DeclaredValue>& values) {
+    auto all = Object::array();
+    for (const auto& value : values)
+      all.push_back({{"name", value.name}, {"type", value.type}, {"shape", value.shape}});
+    return all;
+  };
+  Object settings;
+  for (const auto& [key, one] : found.settings)
+    settings[key] = {{"value", one.value}, {"source", one.source}, {"guess", one.is_guess}};
+  Object json{{"inputs", list(found.signature.inputs)}, {"outputs", list(found.signature.outputs)}};
+  json.update(found.error.empty() ? Object{{"settings", settings},
+                                           {"weight_bytes", found.weight_bytes},
+                                           {"memory_bytes", found.memory_bytes},
+                                           {"warnings", found.warnings}}
+                                  : Object{{"error", found.error}});
+  return json;
+}
+
 void print_inspection(const Cli& cli, const Inspection& found) {
   if (cli.json()) {
-    fmt::print("{}\n", found.dump(2, ' ', false, Inspection::error_handler_t::replace));
-    return;
+    return fmt::print("{}\n", json_of_inspection(found).dump(
+                                  2, ' ', false, nlohmann::json::error_handler_t::replace));
   }
   Table tensors({"TENSOR", "NAME", "TYPE", "SHAPE"});
-  for (const std::string kind : {"input", "output"}) {
-    for (const auto& value : found.at(kind + "s")) {
-      tensors.add({kind, value.value("name", ""), value.value("type", ""),
-                   cnn::to_string(value.at("shape").get<cnn::Shape>())});
-    }
-  }
+  for (const auto& value : found.signature.inputs)
+    tensors.add({"input", value.name, value.type, cnn::to_string(value.shape)});
+  for (const auto& value : found.signature.outputs)
+    tensors.add({"output", value.name, value.type, cnn::to_string(value.shape)});
   fmt::print("{}\n", tensors.text());
-  if (found.contains("error")) return;
+  if (!found.error.empty()) return;
   Table settings({"SETTING", "VALUE", "SOURCE"});
-  for (const auto& [key, setting] : found.at("settings").items()) {
-    settings.add(
-        {key, setting.value("value", ""),
-         setting.value("source", "") + (setting.value("guess", false) ? " (a guess)" : "")});
-  }
+  for (const auto& [key, one] : found.settings)
+    settings.add({key, one.value, one.source + (one.is_guess ? " (a guess)" : "")});
   fmt::print(
       "{}\nAll operators are supported.\nIn one partition, the model needs {} of memory, including "
       "{} of weights.\n",
-      settings.text(), format_bytes(found.at("memory_bytes").get<std::int64_t>()),
-      format_bytes(found.at("weight_bytes").get<std::int64_t>()));
-  for (const auto& warning : found.at("warnings")) {
-    fmt::print("{}\n", printable(warning.get<std::string>()));
-  }
+      settings.text(), format_bytes(found.memory_bytes), format_bytes(found.weight_bytes));
+  for (const std::string& warning : found.warnings) fmt::print("{}\n", printable(warning));
 }
 
 Result<int> run_inspect(const Cli& cli, const ModelFiles& files) {
@@ -151,11 +162,8 @@ Result<int> run_inspect(const Cli& cli, const ModelFiles& files) {
     print_inspection(cli, *found);
     return kOk;
   }
-  if (const auto signature = onnx::read_signature(files.model)) {
-    Inspection partial = inspect_signature(*signature);
-    partial["error"] = found.error().message;
-    print_inspection(cli, partial);
-  }
+  if (const auto signature = onnx::read_signature(files.model))
+    print_inspection(cli, {*signature, found.error().message});
   return found.error();
 }
 

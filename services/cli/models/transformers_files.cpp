@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdlib>
 #include <stdexcept>
+#include <tuple>
 
 #include "common/api/replies/json.hpp"
 #include "common/base/file.hpp"
@@ -14,7 +15,64 @@
 #include "common/vision/image/image.hpp"
 
 namespace hyps::cli {
+
+// The keys that hyps reads, with their libraries' defaults. A Json has several forms, or is null
+// if the key is absent.
+namespace hf {
+
+struct Processor {
+  std::string image_processor_type, feature_extractor_type;
+  Json size, crop_size, do_center_crop, crop_pct;
+  Json image_mean, image_std, do_normalize;
+  Json rescale_factor = 1.0 / 255;
+  Json resample = 2;  // Pillow's bilinear filter.
+  bool do_rescale = true, do_flip_channel_order = false;
+  bool rescale_offset = false, include_top = false;  // EfficientNet's processor has these two.
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Processor, image_processor_type,
+                                                feature_extractor_type, size, crop_size,
+                                                do_center_crop, crop_pct, image_mean, image_std,
+                                                do_normalize, rescale_factor, resample, do_rescale,
+                                                do_flip_channel_order, rescale_offset, include_top)
+
+struct Config {
+  std::string model_type, transformers_version, problem_type;
+  std::vector<std::string> architectures;
+  Json num_channels, id2label = Json::object();
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Config, model_type, transformers_version,
+                                                problem_type, architectures, num_channels, id2label)
+
+struct TimmProcessor {
+  Json input_size, mean, std;
+  double crop_pct = 0.875;
+  std::string interpolation = "bilinear", crop_mode = "center";
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(TimmProcessor, input_size, mean, std, crop_pct,
+                                                interpolation, crop_mode)
+
+struct TimmConfig {
+  TimmProcessor pretrained_cfg;
+  int num_classes = 1;
+  std::vector<std::string> label_names;
+  Json label_descriptions = Json::object();
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(TimmConfig, pretrained_cfg, num_classes,
+                                                label_names, label_descriptions)
+
+}  // namespace hf
+
 namespace {
+
+const Json& needed_key(const Json& value, const char* key) {
+  if (value.is_null()) throw std::out_of_range(fmt::format("it lacks the key '{}'", key));
+  return value;
+}
+
+// Without its switch, a step runs if its setting is given.
+bool runs_step(const Json& is_on, const Json& setting) {
+  return is_on.is_null() ? !setting.is_null() : is_on.get<bool>();
+}
 
 struct ImageSize {
   int height = 0;
@@ -31,9 +89,9 @@ ImageSize image_size(const Json& size) {
   return {side, side};
 }
 
-bool is_processor(const Json& processor, const char* family) {
-  return processor.value("image_processor_type", processor.value("feature_extractor_type", ""))
-      .starts_with(family);
+bool is_processor(const hf::Processor& processor, const char* family) {
+  const std::string& type = processor.image_processor_type;
+  return (type.empty() ? processor.feature_extractor_type : type).starts_with(family);
 }
 
 // Fast processors write null for what is not set.
@@ -46,14 +104,14 @@ Json without_nulls(const Json& value) {
   return kept;
 }
 
-void read_geometry(const Json& processor, TransformersFiles& files) {
+void read_geometry(const hf::Processor& processor, TransformersFiles& files) {
   constexpr int kStretchedFrom = 384;  // ConvNeXt's processor crops only smaller inputs.
-  const ImageSize size = image_size(processor.at("size"));
+  const ImageSize size = image_size(needed_key(processor.size, "size"));
   ImageSize input = size;
   int side = size.height;
-  bool crops = processor.value("do_center_crop", processor.contains("crop_size"));
-  if (crops) input = image_size(processor.at("crop_size"));
-  if (const Json share = processor.value("crop_pct", Json()); share.is_number()) {
+  bool crops = runs_step(processor.do_center_crop, processor.crop_size);
+  if (crops) input = image_size(needed_key(processor.crop_size, "crop_size"));
+  if (const Json& share = processor.crop_pct; share.is_number()) {
     crops = side < kStretchedFrom;
     if (crops) side = static_cast<int>(side / std::clamp(share.get<double>(), 0.1, 1.0));
   }
@@ -84,23 +142,20 @@ Json for_each_channel(Json values, Function function) {
   return values;
 }
 
-void read_values(const Json& processor, TransformersFiles& files) {
-  const bool normalises = processor.value("do_normalize", processor.contains("image_mean"));
-  const bool rescales = processor.value("do_rescale", true);
-  Json mean = normalises ? processor.at("image_mean") : Json(0);
-  Json deviation = normalises ? processor.at("image_std") : Json(1);
-  // EfficientNet's processor has these two.
-  if (rescales && processor.value("rescale_offset", false))
+void read_values(const hf::Processor& processor, TransformersFiles& files) {
+  const bool normalises = runs_step(processor.do_normalize, processor.image_mean);
+  Json mean = normalises ? needed_key(processor.image_mean, "image_mean") : Json(0);
+  Json deviation = normalises ? needed_key(processor.image_std, "image_std") : Json(1);
+  if (processor.do_rescale && processor.rescale_offset)
     mean = for_each_channel(mean, [](double value) { return value + 1; });
-  if (processor.value("include_top", false)) {
-    deviation = for_each_channel(processor.at("image_std"),
+  if (processor.include_top) {
+    deviation = for_each_channel(needed_key(processor.image_std, "image_std"),
                                  [&](double value) { return normalises ? value * value : value; });
   }
-  files.values = {
-      {"channels", processor.value("do_flip_channel_order", false) ? "bgr" : "rgb"},
-      {"scale", rescales ? dump(processor.value("rescale_factor", Json(1.0 / 255))) : "1"},
-      {"mean", dump(mean)},
-      {"deviation", dump(deviation)}};
+  files.values = {{"channels", processor.do_flip_channel_order ? "bgr" : "rgb"},
+                  {"scale", processor.do_rescale ? dump(processor.rescale_factor) : "1"},
+                  {"mean", dump(mean)},
+                  {"deviation", dump(deviation)}};
 }
 
 void find_unknown_steps(const Json& processor, TransformersFiles& files) {
@@ -124,11 +179,12 @@ void check_settings(const TransformersFiles& files) {
   }
 }
 
-void read_processor(const Json& processor, TransformersFiles& files) {
+void read_processor(const Json& json, TransformersFiles& files) {
+  const auto processor = json.get<hf::Processor>();
   read_geometry(processor, files);
   read_values(processor, files);
-  find_unknown_steps(processor, files);
-  files.is_bilinear = processor.value("resample", Json(2)) == 2;  // It is a filter of Pillow.
+  find_unknown_steps(json, files);
+  files.is_bilinear = processor.resample == 2;
   check_settings(files);
   files.processor_file = kProcessorFile;
 }
@@ -160,45 +216,44 @@ void add_label(std::string name, TransformersFiles& files) {
 }
 
 // timm keeps its preprocessing and its labels in config.json too.
-void read_timm_config(const Json& config, TransformersFiles& files) {
-  const Json& usual = config.at("pretrained_cfg");
+void read_timm_config(const hf::TimmConfig& config, TransformersFiles& files) {
+  const hf::TimmProcessor& usual = config.pretrained_cfg;
   files.model_type = "timm";
   files.processor_file = kConfigFile;
-  files.channels = usual.at("input_size").at(0).get<int>();
-  files.height = usual.at("input_size").at(1).get<int>();
-  files.width = usual.at("input_size").at(2).get<int>();
+  std::tie(files.channels, files.height, files.width) =
+      needed_key(usual.input_size, "input_size").get<std::tuple<int, int, int>>();
   if (std::min(files.height, files.width) < 1) throw std::out_of_range("a size is not positive");
-  const double share = std::clamp(usual.value("crop_pct", 0.875), 0.1, 1.0);
+  const double share = std::clamp(usual.crop_pct, 0.1, 1.0);
   files.side = static_cast<std::int64_t>(static_cast<double>(files.height) / share);
-  files.is_bilinear = usual.value("interpolation", "bilinear") == "bilinear";
-  const std::string mode = usual.value("crop_mode", "center");
+  files.is_bilinear = usual.interpolation == "bilinear";
+  const std::string& mode = usual.crop_mode;
   if (mode != "center" && mode != "squash") files.unknown_steps.push_back("crop_mode: " + mode);
   files.geometry = {{"resize", mode == "squash" ? "stretch" : "shorter_side"},
                     {"center_crop", "true"},
                     {"rounding", "torchvision"}};
-  read_values({{"image_mean", usual.at("mean")}, {"image_std", usual.at("std")}}, files);
+  hf::Processor processor;
+  processor.image_mean = needed_key(usual.mean, "mean");
+  processor.image_std = needed_key(usual.std, "std");
+  read_values(processor, files);
   check_settings(files);
-  files.task = {{"task", config.value("num_classes", 1) > 0 ? "classify" : "embed"}};
-  const Json descriptions = config.value("label_descriptions", Json::object());
-  for (const Json& name : config.value("label_names", Json::array()))
-    add_label(descriptions.value(name.get<std::string>(), name.get<std::string>()), files);
+  files.task = {{"task", config.num_classes > 0 ? "classify" : "embed"}};
+  for (const std::string& name : config.label_names)
+    add_label(config.label_descriptions.value(name, name), files);
 }
 
-void read_model_config(const Json& config, TransformersFiles& files) {
-  if (config.contains("pretrained_cfg")) return read_timm_config(config, files);
-  if (!config.contains("model_type")) return;  // Many programs have a file of this name.
-  files.model_type = config.at("model_type");
-  if (config.value("num_channels", Json()) == 1) files.channels = 1;
-  files.major_version = std::strtol(config.value("transformers_version", "").c_str(), nullptr, 10);
-  const auto architectures = config.value("architectures", Json());
-  if (!architectures.empty())
-    files.task = task_of_architecture(architectures.at(0).get<std::string>());
-  const std::string problem = config.value("problem_type", "");
+void read_model_config(const Json& json, TransformersFiles& files) {
+  if (json.contains("pretrained_cfg")) return read_timm_config(json.get<hf::TimmConfig>(), files);
+  if (!json.contains("model_type")) return;  // Many programs have a file of this name.
+  const auto config = json.get<hf::Config>();
+  files.model_type = config.model_type;
+  if (config.num_channels == 1) files.channels = 1;
+  files.major_version = std::strtol(config.transformers_version.c_str(), nullptr, 10);
+  if (!config.architectures.empty()) files.task = task_of_architecture(config.architectures[0]);
   if (files.task.contains("task") && files.task.at("task") == "classify") {
-    if (problem == "multi_label_classification") files.task["probability"] = "sigmoid";
-    if (problem == "regression") files.task["probability"] = "none";
+    if (config.problem_type == "multi_label_classification") files.task["probability"] = "sigmoid";
+    if (config.problem_type == "regression") files.task["probability"] = "none";
   }
-  const Json names = config.value("id2label", Json::object());
+  const Json& names = config.id2label;
   if (names.value("0", "") == "LABEL_0") return;  // A placeholder.
   for (std::size_t id = 0; id < names.size(); ++id)
     add_label(names.at(std::to_string(id)).get<std::string>(), files);
