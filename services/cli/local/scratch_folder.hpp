@@ -12,7 +12,6 @@ namespace hyps::cli {
 
 class ScratchFolder {
  public:
-  // Uses the first writable folder among $TMPDIR, /var/tmp, $XDG_CACHE_HOME and /tmp.
   explicit ScratchFolder(std::string_view prefix);
 
   [[nodiscard]] const std::filesystem::path& path() const { return folder_.path(); }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/trim.hpp>
 #include <charconv>
 #include <cstdio>
 #include <sstream>
@@ -35,12 +36,6 @@ Result<fs::path> folder() {
   }
   return Error{ErrorKind::not_found,
                "the list of pretrained models is missing; set HYPS_MODELS to its folder"};
-}
-
-std::string trimmed(const std::string& text) {
-  const auto first = text.find_first_not_of(" \t");
-  if (first == std::string::npos) return "";
-  return text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
 }
 
 Result<std::vector<std::string>> lines_of(const fs::path& file) {
@@ -79,9 +74,9 @@ Result<std::vector<Network>> networks() {
     const std::size_t first = line.find('|');
     const std::size_t second = line.find('|', first + 1);
     if (second == std::string::npos) continue;
-    all.push_back({.name = trimmed(line.substr(0, first)),
-                   .licence = trimmed(line.substr(first + 1, second - first - 1)),
-                   .what = trimmed(line.substr(second + 1))});
+    all.push_back({.name = boost::trim_copy(line.substr(0, first)),
+                   .licence = boost::trim_copy(line.substr(first + 1, second - first - 1)),
+                   .what = boost::trim_copy(line.substr(second + 1))});
   }
   for (const std::string& line : sources) add_source(line, all);
   return all;

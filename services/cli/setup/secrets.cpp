@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <cctype>
 
 #include "common/base/child_process.hpp"
@@ -65,17 +66,11 @@ bool has_only_password(const std::string& url) {
          std::ranges::none_of(split(path, '/'), may_be_key);
 }
 
-std::string replaced(std::string text, const std::string& part, const std::string& by) {
-  for (std::size_t at = 0; (at = text.find(part, at)) != std::string::npos; at += by.size())
-    text.replace(at, part.size(), by);
-  return text;
-}
-
 }  // namespace
 
 std::string with_variables(const Setting& row, std::string text, const std::string& camera,
                            const std::map<std::string, Camera>& cameras) {
-  text = replaced(text, "${", "${$}{");
+  boost::replace_all(text, "${", "${$}{");
   if (!row.is(Setting::kSecret) || (row.key == "address" && video::redacted(text) == text))
     return text;
   const bool is_ambiguous = std::ranges::any_of(cameras, [&](const auto& other) {

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "common/base/cache_folder.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -121,16 +122,10 @@ Result<std::size_t> check_upload(const FileSizes& files, std::int64_t max_bytes)
   return total;
 }
 
-// The name is fixed, so that the next upload removes what a crash has left. /tmp comes last,
-// because it may be in memory.
+// The name is fixed, so that the next upload removes what a crash has left.
 fs::path upload_folder(const Options& options) {
   const auto name = fmt::format("hyps-upload-{}-{}-{}", ::getuid(), options.id, options.http_port);
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment.
-  const auto variable = [](const char* key) -> const char* { return std::getenv(key); };
-  for (const char* parent : {variable("TMPDIR"), "/var/tmp", variable("XDG_CACHE_HOME")}) {
-    if (parent != nullptr && ::access(parent, W_OK) == 0) return fs::absolute(parent) / name;
-  }
-  return fs::path("/tmp") / name;
+  return scratch_root() / name;
 }
 
 Status receive_files(const http::Request& request, const FileSizes& files, std::size_t total,

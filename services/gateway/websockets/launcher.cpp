@@ -208,15 +208,10 @@ Result<std::string> write_to_memory(const std::string& text) {
   return fmt::format("/proc/self/fd/{}", fd);
 }
 
-std::string variable(const char* name) {
-  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): there is one thread.
-  return value == nullptr ? "" : value;
-}
-
 // The plugin also replaces Mosquitto's clock, which works only if it is loaded first.
 void preload(const std::string& library) {
   if (library.empty() || library.find_first_of(" :") != std::string::npos) return;
-  const std::string libraries = library + " " + variable("LD_PRELOAD");
+  const std::string libraries = library + " " + environment("LD_PRELOAD");
   ::setenv("LD_PRELOAD", libraries.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
 }
 
@@ -236,7 +231,7 @@ Status launch_broker(const std::filesystem::path& file, const std::filesystem::p
   }
   HYPS_TRY(const auto ports, take_over_listeners(settings));
   const std::filesystem::path plugin = find_broker_plugin();
-  const std::filesystem::path lasting = variable("HYPS_SESSIONS_FOLDER");
+  const std::filesystem::path lasting = environment("HYPS_SESSIONS_FOLDER");
   const std::string session =
       session_settings(settings.all_lines(), plugin, lasting.empty() ? folder : lasting);
   preload(plugin);
