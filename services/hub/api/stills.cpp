@@ -1,7 +1,7 @@
 #include "services/hub/api/stills.hpp"
 
+#include "common/base/encoding.hpp"
 #include "common/vision/image/payload.hpp"
-#include "services/hub/api/pictures.hpp"
 #include "services/hub/storage/job_store.hpp"
 
 namespace hyps::hub {
