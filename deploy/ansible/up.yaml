@@ -55,9 +55,13 @@
   become: true
   any_errors_fatal: true
   tasks:
-    - name: Replace the programs
-      ansible.builtin.include_tasks: tasks/upgrade_{{ 'package' if machine.package else 'containers' }}.yaml
-      when: is_outdated
+    - name: Replace the containers
+      ansible.builtin.include_tasks: tasks/upgrade_containers.yaml
+      when: is_outdated and not machine.package
+
+    - name: Replace the package
+      ansible.builtin.include_tasks: tasks/upgrade_package.yaml
+      when: is_outdated and machine.package
 
 - name: Dissolve open control nodes, so that they can join again with certificates
   hosts: hyps
