@@ -22,7 +22,7 @@ TEST(Replies, OmitOnlyTheOptionalKeysThatAreNotSet) {
   EXPECT_EQ(Json(JobEvent{.load_ms = 0}).at("load_ms"), 0);
 }
 
-TEST(Replies, ComeFromAnyReleaseButHaveTheRightTypes) {
+TEST(Replies, MayLackKeysButHaveTheRightTypes) {
   const auto worker = read<Worker>(parse_json(R"({"id": "w1", "later": 1, "zone": null})"));
   ASSERT_TRUE(worker);
   EXPECT_EQ(worker->id, "w1");
