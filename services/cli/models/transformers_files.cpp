@@ -64,7 +64,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(TimmConfig, pretrained_cfg, num_
 
 namespace {
 
-const Json& needed_key(const Json& value, const char* key) {
+Json needed_key(const Json& value, const char* key) {
   if (value.is_null()) throw std::out_of_range(fmt::format("it lacks the key '{}'", key));
   return value;
 }
