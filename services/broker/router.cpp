@@ -33,7 +33,7 @@ void Router::settle() {
   const std::int64_t held = statistics_.stored - statistics_.retained;
   if (held < 0) return;
   subscribers_.confirm(static_cast<std::size_t>(held));
-  inputs_.keep_latest(static_cast<std::size_t>(held));  // An older hub does not say what it took.
+  inputs_.keep_latest(static_cast<std::size_t>(held));  // The hub's report may have been lost.
   inputs_.set_stored_bytes(statistics_.stored_bytes);
 }
 

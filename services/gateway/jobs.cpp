@@ -8,11 +8,14 @@ namespace hyps::gateway {
 
 std::optional<Json> run_job(client::Client& client, const std::string& model, const Blob& payload,
                             const char* name, Milliseconds deadline) {
-  const auto outcome = client.infer(
-      {.submit = {JobId(client::random_name()), ModelName(model), "", "all", {}, payload, name},
-       .durable = false,
-       .discoverable = false},
-      deadline - runtime::now().steady);
+  const auto outcome = client.infer({.job = JobId(client::random_name()),
+                                     .model = ModelName(model),
+                                     .keep = "all",
+                                     .picture = payload,
+                                     .name = name,
+                                     .durability = "none",
+                                     .discoverable = false},
+                                    deadline - runtime::now().steady);
   if (!outcome) return std::nullopt;
   return parse_json(outcome->text());
 }

@@ -33,16 +33,16 @@ std::vector<protocol::FileRef> files_of_model(const std::vector<protocol::FileRe
 }
 
 ModelName name_of(const std::vector<protocol::FileRef>& files, bool any_zone) {
-  std::string text = any_zone ? protocol::kAnyZoneFile : "";
+  std::string text = any_zone ? "any-zone" : "";
   for (const protocol::FileRef& file : files) text += file.digest.hex();
   return ModelName("part-" + digest_of(text).hex());
 }
 
 }  // namespace
 
-Cluster::Cluster(CoreConfig core, std::string client, bool any_zone, std::unique_ptr<bus::Bus> bus)
+Cluster::Cluster(CoreConfig core, std::string client, std::unique_ptr<bus::Bus> bus)
     : answers_("answers/" + client),
-      any_zone_(any_zone),
+      any_zone_(core.any_zone),
       core_(std::move(core)),
       link_({bus::Role::client, std::move(client)}, std::move(bus), {kMostArriving, kMostArriving}),
       // Numbers of a former life may still be on their way.
@@ -200,13 +200,6 @@ void Cluster::perform(const Upload& effect) {
     sending_.erase(effect.model);
     return step(NotUploaded{effect.model,
                             file ? wanted.name + " is damaged on the disk" : file.error().message});
-  }
-  if (any_zone_) {
-    const auto path = bundle.folder / protocol::kAnyZoneFile;
-    (void)write_file(path, "any");  // else there is no such file to add
-    if (const auto file = sending.uploader.add(path, protocol::kAnyZoneFile)) {
-      sending.files.push_back(*file);
-    }
   }
   link_.publish_all(sending.uploader.on_tick(runtime::now().steady));
 }

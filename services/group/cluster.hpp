@@ -20,8 +20,7 @@ namespace hyps::group {
 class Cluster {
  public:
   // `client`: its address below hyps/c/, "manager/group".
-  // `any_zone`: what the parent gives is no picture, so any worker may have it.
-  Cluster(CoreConfig core, std::string client, bool any_zone, std::unique_ptr<bus::Bus> bus);
+  Cluster(CoreConfig core, std::string client, std::unique_ptr<bus::Bus> bus);
 
   void run(const std::atomic<bool>& stopped);
 

@@ -8,7 +8,6 @@
 #include "common/base/json.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/protocol/codec.hpp"
-#include "common/cluster/protocol/legacy_texts.hpp"
 #include "common/model/cnn/npy.hpp"
 #include "common/model/npz/npz.hpp"
 
@@ -223,7 +222,8 @@ void Core::on(const Uploaded& event) {
   model->second.state = Model::State::uploaded;
   model->second.files = event.files;
   asked_[++last_request_] = {"deploy", event.model.text};
-  publish(protocol::Deploy{last_request_, event.model, event.files, {}});
+  publish(protocol::Deploy{
+      last_request_, event.model, event.files, {}, {}, {}, {.any_zone = config_.any_zone}});
 }
 
 void Core::on(const NotUploaded& event) {
@@ -279,6 +279,7 @@ void Core::look_after(const ModelName& name, Model& model, const json* record) {
   }
   const auto state = enum_named<protocol::ModelState>(record->value("state", ""));
   const std::string problem = record->value("problem", "");
+  const auto waits_for = record->value("waits_for", protocol::ModelWait::nothing);
   const Milliseconds waited = now_.steady - model.asked_at;
   if (state == protocol::ModelState::ready) {
     for (const worker::Serial serial : std::exchange(model.loading, {})) {
@@ -295,9 +296,7 @@ void Core::look_after(const ModelName& name, Model& model, const json* record) {
     load_failed(model, problem);
     model.state = Model::State::unknown;
     publish(protocol::Remove{++last_request_, name});
-  } else if (waited >= (protocol::model_wait_in(problem) == protocol::ModelWait::plan
-                            ? kPlanning
-                            : kPatience)) {
+  } else if (waited >= (waits_for == protocol::ModelWait::plan ? kPlanning : kPatience)) {
     load_failed(model, "its cluster " + problem);
   }
 }

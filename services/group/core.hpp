@@ -15,6 +15,7 @@ namespace hyps::group {
 struct CoreConfig {
   std::string arithmetic;  // by which this group is known to its parent
   Standing::Times times;
+  bool any_zone = false;  // The parent sends no images, so any worker may have its partitions.
 };
 
 class Core {

@@ -75,9 +75,6 @@ protocol::Pace pace_of(const Capacity& capacity) {
 worker::ShellOptions shell_options(const MemberOptions& options, const std::string& arithmetic,
                                    const Capacity& capacity, const Cluster& cluster) {
   worker::ShellOptions shell;
-  // The network runs on another cluster, so it cannot be fused with decoding.
-  std::erase(shell.core.capabilities.names, protocol::capability::kFusion);
-  std::erase(shell.core.capabilities.names, protocol::capability::kRegions);
   protocol::WorkerInfo& info = shell.core.info;
   info.id = WorkerId(options.id);
   info.incarnation = random_number() | 1U;
@@ -87,6 +84,7 @@ worker::ShellOptions shell_options(const MemberOptions& options, const std::stri
   info.isa = protocol::kClusterIsa;
   info.arithmetic = arithmetic;
   info.max_batch = kMaxBatch;
+  info.capabilities = {};  // The network runs on another cluster, so it cannot be fused.
   shell.core.pace = pace_of(capacity);
   shell.core.limits.bytes = kBuffers;
   shell.measure = [&cluster, capacity] { return pace_of(cluster.capacity().value_or(capacity)); };
@@ -128,10 +126,10 @@ bus::MqttOptions client_options(const MemberOptions& options) {
 
 Status be_a_worker(const MemberOptions& options, const std::atomic<bool>& stopped) {
   const std::string arithmetic =
-      fmt::format("cluster {:08x}{} v2", random_number() >> 32U, protocol::steps_fingerprint());
+      fmt::format("cluster {:08x}{}", random_number() >> 32U, protocol::steps_fingerprint());
   const std::string client = options.manager + "/group";
   HYPS_TRY(auto bus, service::make_client_bus(client_options(options), client, options.own));
-  Cluster cluster({arithmetic, options.times}, client, !options.safe_zone, std::move(bus));
+  Cluster cluster({arithmetic, options.times, !options.safe_zone}, client, std::move(bus));
   std::atomic<bool> over = false;
   const std::jthread below([&] { cluster.run(over); });
   Status status;

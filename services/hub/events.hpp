@@ -29,6 +29,7 @@ using protocol::ModelState;
 using bus::ForeignMessage;
 using bus::FrameDropped;
 using bus::FromPeer;
+using bus::OtherProtocol;
 using bus::PeerStatus;
 using bus::TensorArrived;
 using bus::TensorComing;
@@ -130,12 +131,12 @@ struct Tick {
 };
 
 // Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
-struct Event
-    : std::variant<BusConnected, BusDisconnected, FromPeer, Beat, TensorComing, TensorArrived,
-                   InputSent, TensorLost, RelayEnded, UserInput, UserQuery, ForeignMessage,
-                   PeerStatus, Persisted, Synced, RecordRead, InputNotSent, PartsRead, PartNotSent,
-                   AnswerNotSent, AnswerSent, BackupWritten, PictureShrunk, FrameDropped, DiskFree,
-                   SpaceReclaimed, ControlChanged, SessionChanged, BrokerReported, Tick> {
+struct Event : std::variant<BusConnected, BusDisconnected, FromPeer, Beat, TensorComing,
+                            TensorArrived, InputSent, TensorLost, RelayEnded, UserInput, UserQuery,
+                            ForeignMessage, PeerStatus, Persisted, Synced, RecordRead, InputNotSent,
+                            PartsRead, PartNotSent, AnswerNotSent, AnswerSent, BackupWritten,
+                            PictureShrunk, FrameDropped, DiskFree, SpaceReclaimed, ControlChanged,
+                            SessionChanged, BrokerReported, OtherProtocol, Tick> {
   using variant::variant;
   Event(const Event& other);
   Event(Event&& other) noexcept;

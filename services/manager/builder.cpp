@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/base/file.hpp"
-#include "common/cluster/protocol/linked_files.hpp"
 #include "common/plan/bundle/write.hpp"
 #include "services/manager/model_folder.hpp"
 #include "services/manager/plan_choice.hpp"
@@ -71,11 +70,6 @@ BuildResult build(const BuildOrder& given, const std::atomic<bool>& cancelled) {
   if (order.options.has_regions()) {
     auto built = build_pipeline(order);
     return built ? BuildResult(std::move(*built)) : failure(built.error());
-  }
-  if (std::filesystem::exists(order.files / protocol::kRegionsFile)) {
-    return failure(
-        invalid("a hub before 0.4.0 has dropped its windows and second models; upgrade all control "
-                "nodes, and deploy it again"));
   }
   const auto model = read_stage(order.files, order.options);
   if (!model) return failure(model.error());

@@ -27,7 +27,6 @@ struct BuildOrder {
   std::vector<protocol::BundleRef> were = {};  // bundles that are made again
   std::filesystem::path profiles = {};  // folder with <worker>.json of those that were profiled
   protocol::ModelOptions options = {};
-  protocol::Capabilities hub = {};
   planning::Deployment deployment = {};
 };
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "common/cluster/protocol/split_streams.hpp"
 #include "common/cluster/protocol/steps.hpp"
 
 namespace hyps::manager {
@@ -15,10 +14,6 @@ namespace {
 bool is_voted(const ModelRecord& model) {
   const auto replication = partition::replication_from_json(model.wanted_replication);
   return replication && replication->votes();
-}
-
-bool has_split_streams(const HubView& hub) {
-  return hub.capabilities().has(protocol::capability::kSplitStreams);
 }
 
 }  // namespace
@@ -53,8 +48,7 @@ void Context::forget_removed_plans() {
 
 std::string Context::objective_of(const ModelRecord& model) const {
   const std::string wanted = model.wanted_objective.empty() ? "latency" : model.wanted_objective;
-  const bool may_be_copied =
-      model.wanted_replication.empty() || (is_voted(model) && has_split_streams(hub));
+  const bool may_be_copied = model.wanted_replication.empty() || is_voted(model);
   const bool follows_load = wanted == "latency" && !model.options.fixed_objective &&
                             model.wanted_plan_json.empty() && may_be_copied;
   return follows_load && hub.is_streaming(model.name) ? "throughput" : wanted;
@@ -70,11 +64,9 @@ planning::Deployment Context::deployment_of(const ModelRecord& model) const {
   return {.has_constraints = model.options.has_constraints(),
           .has_manual_cuts = !model.wanted_plan_json.empty() && !model.options.copies,
           .serves_stream = objective_of(model) == "throughput",
-          .has_split_streams = has_split_streams(hub),
           .compares_decoders = (decoders.size() > 1 && is_voted(model)) ||
                                std::ranges::any_of(model.files, is_reference),
-          .asks_all_replicas = model.options.all_replicas ||
-                               !hub.capabilities().has(protocol::capability::kQuorums)};
+          .asks_all_replicas = model.options.all_replicas};
 }
 
 }  // namespace hyps::manager

@@ -25,11 +25,12 @@ void Core::on(const HubOnline& /*event*/) {
 }
 
 void Core::on(const Received& event) {
-  const HubView::Change change = c_.hub.take(event.message);
-  if (change == HubView::Change::foreign) {
+  const auto* snapshot = std::get_if<protocol::Snapshot>(&event.message);
+  if (snapshot == nullptr) {
     c_.log(Log::Level::warn, "message.foreign", {{"type", std::to_string(event.message.index())}});
+  } else if (c_.hub.take(*snapshot)) {
+    placer_.on_cluster_changed();
   }
-  if (change == HubView::Change::placement && c_.hub.has_snapshot()) placer_.on_cluster_changed();
 }
 
 void Core::on(const Prepared& event) {
@@ -83,6 +84,8 @@ void Core::start_preparation() {
     const auto reason = planner.reason_to_plan();
     if (reason && c_.has_settled()) return planner.prepare(*reason, ++last_work_);
   }
+  // A plan for the few workers that are upgraded would soon be replaced again.
+  if (c_.hub.has_refused_workers()) return;
   for (auto& [name, planner] : planners_) {
     if (const auto reason = planner.reason_to_replan())
       return planner.prepare(*reason, ++last_work_);

@@ -36,7 +36,7 @@ bool have_similar_links(const Device& a, const Device& b) {
 
 bool compute_alike(const Device& a, const Device& b) {
   return a.id == b.id && a.memory_bytes == b.memory_bytes && a.safe_zone == b.safe_zone &&
-         a.quarantined == b.quarantined && a.features == b.features &&
+         a.quarantined == b.quarantined && a.runs_regions == b.runs_regions &&
          are_close(planning::gflops_of(a), planning::gflops_of(b), tuning::kSimilarSpeeds);
 }
 

@@ -68,7 +68,6 @@ struct PrepareModel {  // answered by Prepared or PrepareFailed
   // These are the bundles of the plan that is being repaired or replaced.
   std::vector<protocol::BundleRef> were = {};
   protocol::ModelOptions options = {};
-  protocol::Capabilities hub = {};
   planning::Deployment deployment = {};
 };
 using Log = runtime::LogLine;

@@ -1,7 +1,6 @@
 #include "services/manager/model_folder.hpp"
 
 #include "common/base/file.hpp"
-#include "common/cluster/protocol/compat.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "services/manager/given_inputs.hpp"

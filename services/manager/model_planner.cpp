@@ -10,6 +10,7 @@ namespace hyps::manager {
 
 using planning::Device;
 using protocol::ModelRecord;
+using protocol::ModelWait;
 using Cause = PrepareFailed::Cause;
 using Reason = ModelPlanner::Reason;
 
@@ -34,16 +35,14 @@ std::string describe(const std::vector<Device>& devices) {
   std::string text;
   for (const Device& device : devices) {
     text += device.id.text + " " + std::to_string(device.memory_bytes) +
-            (device.safe_zone ? " safe" : " open") + (device.features.picture ? "" : " basic") +
-            (device.quarantined ? " quarantined;" : ";");
+            (device.safe_zone ? " safe" : " open") + (device.quarantined ? " quarantined;" : ";");
   }
   return text;
 }
 
 bool may_be_replanned(const HubView& hub, const ModelRecord& model) {
   return !hub.has_successor(model.name) && !model.routes.empty() && !model.options.has_regions() &&
-         (model.wanted_plan_json.empty() || model.options.has_constraints()) &&
-         hub.capabilities().has(protocol::capability::kLiveReplanning);
+         (model.wanted_plan_json.empty() || model.options.has_constraints());
 }
 
 }  // namespace
@@ -87,7 +86,8 @@ void ModelPlanner::reconcile() {
   if (auto* waiting = std::get_if<Waiting>(&state_)) continue_waiting(*waiting);
   if (reason_to_plan() == Reason::deployment && trusted(c_.hub.devices()).empty()) {
     continue_waiting(state_.emplace<Waiting>(Waiting{source_of(*record_for(Reason::deployment)),
-                                                     "no worker is online", describe_workers()}));
+                                                     ModelWait::workers, "no worker is online",
+                                                     describe_workers()}));
   }
   watch_for_stall();
 }
@@ -115,7 +115,8 @@ void ModelPlanner::continue_waiting(Waiting& waiting) {
       describe_workers() != waiting.workers || waiting.sends.count > tuning::kMaxSends) {
     state_ = Idle{};
   } else if (model->problem != waiting.problem) {
-    send(protocol::ModelFailed{name_, model->files, false, waiting.problem}, waiting.sends);
+    send(protocol::ModelFailed{name_, model->files, waiting.waits_for, waiting.problem},
+         waiting.sends);
   }
 }
 
@@ -130,8 +131,7 @@ void ModelPlanner::watch_for_stall() {
   const partition::Plan* plan = model == nullptr ? nullptr : c_.plan_of(*model);
   if (plan == nullptr) return;
   if (stall_.plan != model->plan) stall_ = {model->plan};
-  const planning::Needs needs = c_.policy_of(*model, *plan).needs;
-  if (!is_too_large(*plan, needs.restrict(c_.hub.devices_with(name_)))) {
+  if (!is_too_large(*plan, c_.policy_of(*model, *plan).restrict(c_.hub.devices_with(name_)))) {
     stall_.due.reset();
   } else if (!stall_.due) {
     stall_.due = c_.now + c_.config.settle;  // A worker that only restarts is back by then.
@@ -163,8 +163,7 @@ std::optional<Reason> ModelPlanner::reason_to_replan() {
 
 bool ModelPlanner::load_calls_for_new_plan(const ModelRecord& model) {
   const partition::Plan* plan = c_.plan_of(model);
-  if (plan == nullptr || !c_.hub.reports_load() || c_.hub.devices().size() < 2 || !c_.has_settled())
-    return false;
+  if (plan == nullptr || c_.hub.devices().size() < 2 || !c_.has_settled()) return false;
   const std::string objective = c_.objective_of(model);
   // An uncut network needs only copies to serve a stream.
   const bool suits_load = objective == to_string(plan->objective) ||
@@ -202,7 +201,6 @@ void ModelPlanner::prepare(Reason reason, WorkNumber work) {
                      .running = {},
                      .were = {},
                      .options = model.options,
-                     .hub = c_.hub.capabilities(),
                      .deployment = c_.deployment_of(model)};
   std::erase_if(order.files, is_reference);
   if (reason != Reason::deployment) order.were = model.bundles;
@@ -246,12 +244,14 @@ void ModelPlanner::on(const PrepareFailed& event) {
   if (work.reason == Reason::repair) {
     repair_at_ = soon;  // The model was planned once, so it is not at fault.
   } else if (event.cause == Cause::model) {
-    state_ = Offering{work.reason, work.source,
-                      protocol::ModelFailed{name_, work.source.files, true, event.message}};
+    state_ = Offering{
+        work.reason, work.source,
+        protocol::ModelFailed{name_, work.source.files, ModelWait::nothing, event.message}};
   } else if (event.cause == Cause::workers) {
-    state_ = Waiting{work.source, protocol::kFitsNowhere + event.message, describe(work.devices)};
+    state_ = Waiting{work.source, ModelWait::larger_workers, "it fits nowhere: " + event.message,
+                     describe(work.devices)};
   } else {
-    state_ = Waiting{work.source, event.message, describe(work.devices), soon};
+    state_ = Waiting{work.source, ModelWait::workers, event.message, describe(work.devices), soon};
   }
 }
 

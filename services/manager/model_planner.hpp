@@ -66,6 +66,7 @@ class ModelPlanner {
   // A first plan needs other workers, or failed for a transient reason.
   struct Waiting {
     Source source;
+    protocol::ModelWait waits_for;
     std::string problem;
     std::string workers;
     Milliseconds retry_at = Milliseconds::max();

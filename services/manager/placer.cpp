@@ -88,7 +88,7 @@ Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
                                const std::vector<Route>& old, const Usage& others) const {
   const planning::Policy policy = c_.policy_of(model, plan);
   plan = c_.as_it_runs(model, std::move(plan));
-  const auto devices = policy.needs.restrict(c_.hub.devices_with(model.name));
+  const auto devices = policy.restrict(c_.hub.devices_with(model.name));
   Routing wanted = route(plan, old, devices, others.essential, max_epoch_ + 1);
   const auto new_epoch = [&] { return highest_epoch(wanted.routes) + 1; };
   const auto copy = [&] {
@@ -110,7 +110,7 @@ Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
   help(std::span(late).subspan(is_most_urgent ? 1 : 0), others.with_helpers);
   if (policy.shape == Shape::uncut) copy();
 
-  for (const protocol::SourceWorker& own : c_.hub.source_workers()) {
+  for (const protocol::SourceWorker& own : c_.hub.snapshot().source_workers) {
     if (own.plan == model.plan) give_whole_layers(own.worker);
   }
   if (policy.shape == Shape::regions) {

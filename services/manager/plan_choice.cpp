@@ -70,7 +70,7 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
   wishes->replication = replication;
   const std::string strategy = options.strategy.empty() ? "auto" : options.strategy;
   if (std::ranges::count(planning::strategy_names(), strategy) == 0) {
-    return failure(invalid("unknown strategy '" + strategy + "'; upgrade the manager"));
+    return failure(invalid("unknown strategy '" + strategy + "'"));
   }
   auto plan = planning::plan_for(graph, order.model.text, devices, *objective,
                                  planning::strategy_named(strategy), *wishes);
@@ -86,18 +86,12 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
 // Adds the bands and shortcuts that a given plan may lack.
 void add_what_is_new(const cnn::Graph& graph, bool has_picture, const BuildOrder& order,
                      const std::vector<planning::Device>& devices, partition::Plan& plan) {
-  // Without the feature, a worker would take a band for the whole image; @picture excludes it.
-  const bool all_know = std::none_of(devices.begin(), devices.end(), [](const auto& device) {
-    return !device.features.picture && device.safe_zone;
-  });
-  planning::finish(graph, plan, devices,
-                   {has_picture || all_know, order.hub.has(protocol::capability::kBands),
-                    planning::may_network_decode(devices, order.deployment)});
+  planning::finish(graph, plan, devices, planning::may_network_decode(devices, order.deployment));
   if (has_picture || partition::gives_bands(plan.partitions.front()) ||
       partition::has_shortcuts(plan)) {
     partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
   }
-  if (order.hub.has(protocol::capability::kLevels)) partition::send_levels(graph, plan);
+  partition::send_levels(graph, plan);
 }
 
 // Says why it is not.
@@ -141,9 +135,8 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
 }
 
 // As the planner sees them for this model.
-std::vector<planning::Device> devices_of(const cnn::Graph& graph, bool has_picture,
-                                         const BuildOrder& order) {
-  auto devices = planning::Needs{.picture = has_picture}.restrict(order.devices);
+std::vector<planning::Device> devices_of(const cnn::Graph& graph, const BuildOrder& order) {
+  auto devices = order.devices;
   for (const Error& problem : profile::take_profiles(order.profiles, graph, devices)) {
     runtime::log_warn("profile.unreadable", {{"error", problem.message}});
   }
@@ -163,7 +156,7 @@ BuildFailure failure(const Error& error) {
 
 std::variant<partition::Plan, BuildFailure> choose_plan(const cnn::Graph& graph, bool has_picture,
                                                         const BuildOrder& order) {
-  const auto devices = devices_of(graph, has_picture, order);
+  const auto devices = devices_of(graph, order);
   auto planned = plan_of(graph, order, devices);
   auto* plan = std::get_if<partition::Plan>(&planned);
   if (plan == nullptr) return planned;

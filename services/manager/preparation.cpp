@@ -262,11 +262,11 @@ void Preparation::run_builder() {
     return post_(std::move(done));
   }
   try {
-    const BuildResult result = build_(
-        {order_.model, folder_ / "model", folder_ / "bundles", order_.wanted_plan_json,
-         order_.wanted_replication, order_.wanted_objective, order_.devices, order_.repairs,
-         order_.running, order_.were, profiles_, order_.options, order_.hub, order_.deployment},
-        cancelled_);
+    const BuildResult result =
+        build_({order_.model, folder_ / "model", folder_ / "bundles", order_.wanted_plan_json,
+                order_.wanted_replication, order_.wanted_objective, order_.devices, order_.repairs,
+                order_.running, order_.were, profiles_, order_.options, order_.deployment},
+               cancelled_);
     if (const auto* built = std::get_if<Built>(&result)) {
       const Status added = add_bundles(*built, folder_ / "bundles", done);
       if (!added) done.failure = BuildFailure{Cause::passing, added.error().message};

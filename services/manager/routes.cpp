@@ -44,9 +44,8 @@ WorkerOf on_devices(const std::vector<Route>& routes, const std::vector<Device>&
 }
 
 // What other plans hold, and this one's further regular replicas.
-Held held_besides(const Plan& plan, const std::vector<Device>& devices, const Held& held,
-                  const WorkersOf& others) {
-  Holdings all(devices, held);
+Held held_besides(const Plan& plan, const Held& held, const WorkersOf& others) {
+  Holdings all(held);
   for (const auto& [name, workers] : others) {
     const Partition* part = plan.find(name);
     if (part == nullptr) continue;
@@ -57,9 +56,8 @@ Held held_besides(const Plan& plan, const std::vector<Device>& devices, const He
   return all.all();
 }
 
-Holdings holdings_of(const Plan& plan, const std::vector<Route>& routes,
-                     const std::vector<Device>& devices, const Held& held) {
-  Holdings all(devices, held);
+Holdings holdings_of(const Plan& plan, const std::vector<Route>& routes, const Held& held) {
+  Holdings all(held);
   for (const Route& route : routes) {
     if (const Partition* part = plan.find(route.partition)) all.add(*part, route.worker);
   }
@@ -81,7 +79,7 @@ const Device* roomiest_other(const Partition& part, const std::set<WorkerId>& he
 // the partition may move, if it has weights to be loaded.
 void relieve(const Plan& plan, const std::vector<Device>& devices, const Held& besides,
              WorkerOf& worker_of) {
-  Holdings held(devices, besides);
+  Holdings held(besides);
   for (const auto& [name, worker] : worker_of) {
     if (const Partition* part = plan.find(name)) held.add(*part, worker);
   }
@@ -102,7 +100,7 @@ void relieve(const Plan& plan, const std::vector<Device>& devices, const Held& b
 // so the surplus is placed again once a device without a tile of the group has space.
 void spread_tiles(const Plan& plan, const std::vector<Device>& devices, const Held& besides,
                   WorkerOf& worker_of) {
-  Holdings held(devices, besides);
+  Holdings held(besides);
   std::map<std::int64_t, std::set<WorkerId>> used;  // By the group's first node.
   std::vector<const Partition*> surplus;
   for (const auto& [name, worker] : worker_of) {
@@ -198,7 +196,7 @@ Routing route(const Plan& plan, const std::vector<Route>& old, const std::vector
               const Held& held, Epoch new_epoch) {
   WorkersOf others;
   WorkerOf previous = on_devices(old, devices, others);
-  const Held besides = held_besides(plan, devices, held, others);
+  const Held besides = held_besides(plan, held, others);
   relieve(plan, devices, besides, previous);
   spread_tiles(plan, devices, besides, previous);
   const planning::Placement placement = planning::with_replicas(
@@ -256,7 +254,7 @@ void add_route(const PartitionName& name, const WorkerId& worker, const std::vec
 void add_helpers(const Plan& plan, std::span<const PartitionName> late,
                  const std::vector<Route>& old, const std::vector<Device>& devices,
                  const Held& held, Epoch new_epoch, Routing& routing) {
-  Holdings all = holdings_of(plan, routing.routes, devices, held);
+  Holdings all = holdings_of(plan, routing.routes, held);
   std::map<PartitionName, std::set<WorkerId>> there;
   for (const Route& route : routing.routes) there[route.partition].insert(route.worker);
   for (const PartitionName& name : late) {
@@ -317,7 +315,7 @@ void add_whole_layers(const Plan& plan, const WorkerId& worker, const std::vecto
                       Routing& routing) {
   const Device* device = find_device(devices, worker);
   if (device == nullptr) return;
-  std::int64_t free = holdings_of(plan, routing.routes, devices, held).room(*device);
+  std::int64_t free = holdings_of(plan, routing.routes, held).room(*device);
   for (const Partition& part : plan.partitions) {
     const auto is_of = [&](const Route& route) { return route.partition == part.name; };
     const auto is_here = [&](const Route& route) { return is_of(route) && route.worker == worker; };
@@ -335,7 +333,7 @@ Held held_by(const Plan& plan, const std::vector<Route>& routes,
              const std::vector<Device>& devices) {
   const planning::Placement regular =
       planning::without_reserves(plan, placement_of(routes, devices), devices);
-  Holdings held(devices);
+  Holdings held;
   for (const Partition& part : plan.partitions) {
     for (const WorkerId& worker : planning::holders_of(regular, part.name)) held.add(part, worker);
   }

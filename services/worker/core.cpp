@@ -90,7 +90,6 @@ void Core::on(const Disconnected&) {
 }
 
 void Core::on(const HubOnline&) {
-  hub_reads_palettes_ = false;
   tasks_.drop_streams();
   for (auto& [key, task] : tasks_.all()) task.predates_hub = true;
   if (!connected_) return;
@@ -100,14 +99,9 @@ void Core::on(const HubOnline&) {
 
 void Core::say_hello() {
   last_hello_ = now_.steady;
-  hub_reads_codes_ = false;
   if (fault_.number > 0 && now_.steady - fault_found_at_ < kFaultMemory)
     fault_reports_due_ = kFaultReports;
-  publish(protocol::Hello{config_.info});
-  publish(pace_);
-  publish(protocol::GoesOn{});
-  publish(config_.capabilities);
-  if (!config_.sources.sources.empty()) publish(config_.sources);
+  publish(protocol::Hello{config_.info, pace_, config_.sources});
   beat();
 }
 
@@ -123,8 +117,8 @@ protocol::Heartbeat Core::heartbeat() const {
 
 void Core::beat() {
   last_beat_ = now_.steady;
-  if (!hub_reads_codes_) return publish(heartbeat());
-  protocol::HealthReport report{heartbeat(), partitions_.problems()};
+  protocol::Heartbeat report = heartbeat();
+  report.problems = partitions_.problems();
   if (connected_ && fault_reports_due_ > 0) {
     --fault_reports_due_;
     report.fault = fault_;
@@ -172,7 +166,7 @@ void Core::on_message(const protocol::Assign& assign) {
     ++tasks_.counters().stale;
     return;
   }
-  add(partitions_.assign(assign.partitions, std::exchange(reserves_, 0)));
+  add(partitions_.assign(assign.partitions, assign.reserves));
   drop_unassigned();
   log(Log::Level::info, "assigned", {{"partitions", std::to_string(assign.partitions.size())}});
   beat();
@@ -232,12 +226,6 @@ void Core::on_message(const protocol::Forget& forget) { tasks_.forget(forget.tas
 
 void Core::on_message(const protocol::SayHello&) {
   if (now_.steady - last_hello_ >= kHelloAgain) say_hello();
-}
-
-void Core::on_message(const protocol::ReadsPalettes&) { hub_reads_palettes_ = true; }
-
-void Core::on_message(const protocol::Capabilities& hub) {
-  hub_reads_codes_ = hub.has(protocol::capability::kFailureCodes);
 }
 
 // ---- bundles ----------------------------------------------------------------------------------
@@ -434,8 +422,7 @@ void Core::resend_due() {
 void Core::fail(const TaskKey& key, Epoch epoch, FailureCode code, const std::string& message) {
   log(Log::Level::warn, "task.failed",
       {{"job", key.job.text}, {"partition", to_string(key_of(key))}, {"error", message}});
-  const protocol::TaskFailure failure{key, epoch, code, message};
-  hub_reads_codes_ ? publish(failure) : publish(protocol::downgraded(failure));
+  publish(protocol::TaskFailure{key, epoch, code, message});
   tasks_.erase(key);
 }
 

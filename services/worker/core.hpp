@@ -6,7 +6,6 @@
 #include <optional>
 
 #include "common/base/time.hpp"
-#include "common/cluster/protocol/compat.hpp"
 #include "common/cluster/protocol/messages.hpp"
 #include "services/worker/events.hpp"
 #include "services/worker/partitions.hpp"
@@ -17,13 +16,12 @@ namespace hyps::worker {
 struct CoreConfig {
   protocol::WorkerInfo info;  // memory_bytes is the budget for all it holds
   protocol::Pace pace;
-  protocol::Sources sources;        // that are its own
-  TaskLimits limits;                // what of it is for inputs and results
-  std::uint64_t process_bytes = 0;  // and for the process itself
+  std::vector<std::string> sources;  // that are its own
+  TaskLimits limits;                 // what of it is for inputs and results
+  std::uint64_t process_bytes = 0;   // and for the process itself
   Milliseconds batch_wait{0};  // for more tasks of a partition, while there is nothing else to do
   Milliseconds batch_latency{1000};  // a task's time here, which none exceeds for others' sake
-  protocol::Capabilities capabilities = protocol::worker_capabilities();
-  bool overlaps_frames = false;  // The computer takes two fused tasks at a time.
+  bool overlaps_frames = false;      // The computer takes two fused tasks at a time.
 };
 
 class Core {
@@ -37,7 +35,6 @@ class Core {
 
   [[nodiscard]] const Counters& counters() const { return tasks_.counters(); }
   [[nodiscard]] std::size_t held_bytes() const { return tasks_.held_bytes(); }
-  [[nodiscard]] bool hub_reads_palettes() const { return hub_reads_palettes_; }
   // What must hold between steps and does not; empty: all does.
   [[nodiscard]] std::string broken_invariant() const;
 
@@ -62,15 +59,10 @@ class Core {
   void on(const Sent& event);
   void on(const Tick& event);
 
-  void on_message(const protocol::Reserves& reserves) { reserves_ = reserves.count; }
   void on_message(const protocol::Assign& assign);
   void on_message(const protocol::TaskAssignment& assignment);
-  void on_message(const protocol::Run& run) { on_message(protocol::upgraded(run)); }
-  void on_message(const protocol::GoOn& next) { on_message(protocol::upgraded(next)); }
   void on_message(const protocol::Forget& forget);
   void on_message(const protocol::SayHello&);
-  void on_message(const protocol::ReadsPalettes&);
-  void on_message(const protocol::Capabilities& hub);
   template <typename Other>
   void on_message(const Other& other);
 
@@ -119,10 +111,7 @@ class Core {
   protocol::Pace pace_;
   Tasks tasks_;
   Partitions partitions_;
-  std::size_t reserves_ = 0;  // The number of reserves in the next Assign.
   bool connected_ = false;
-  bool hub_reads_codes_ = false;          // It says so after each Hello.
-  bool hub_reads_palettes_ = false;       // this one; the next one says so itself
   std::size_t outstanding_ = 0;           // answers of the compute thread: it loads or computes
   Serial computing_ = 0;                  // the partition that it computed with last
   std::map<TaskId, std::size_t> frames_;  // The input bytes of running tasks that may overlap.

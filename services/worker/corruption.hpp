@@ -17,7 +17,7 @@ inline constexpr std::string_view kOneWeight = "weight";
 inline constexpr std::array<std::string_view, 6> kCorruptibleSteps{"all",  "ingest", "network",
                                                                    "join", "report", kOneWeight};
 inline constexpr int kFirstCorruptionSignal = 50;
-inline constexpr int kHealingSignal = SIGURG;  // Other processes and earlier releases ignore it.
+inline constexpr int kHealingSignal = SIGURG;  // Other processes ignore it.
 
 void install_corruption_signals();
 bool is_corrupted_on_purpose();

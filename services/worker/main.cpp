@@ -37,12 +37,12 @@ worker::ShellOptions shell_options(const worker::Options& options, const engine:
   shell.core.batch_wait = Milliseconds(options.batch_wait_ms);
   shell.core.batch_latency = Milliseconds(options.batch_latency_ms);
   info.safe_zone = options.zone == "safe";
-  shell.core.sources.sources = split(options.sources, ',');
+  shell.core.sources = split(options.sources, ',');
   info.isa = engine.isa();
   info.arithmetic = engine.arithmetic() + protocol::steps_fingerprint();
-  if (engine.has_fp16()) shell.core.capabilities.add(protocol::capability::kFp16);
-  shell.core.capabilities.add(protocol::capability::kAccelerators);
-  shell.core.capabilities.add(protocol::capability::kReturnsFiles);
+  if (engine.has_fp16()) info.capabilities.emplace_back(protocol::capability::kFp16);
+  info.capabilities.emplace_back(protocol::capability::kAccelerators);
+  info.capabilities.emplace_back(protocol::capability::kReturnsFiles);
   shell.measure = [threads = static_cast<int>(options.threads),
                    kernels = engine::kernels_named(options.engine)] {
     return worker::measure_pace(threads, kernels);

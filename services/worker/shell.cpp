@@ -186,22 +186,18 @@ void Shell::step(const Event& event) {
 
 // ---- out --------------------------------------------------------------------------------------
 
-// Puts the problems of the whole machine before the core's in the text, and returns them.
-std::vector<protocol::WorkerProblem> Shell::add_own_problems(protocol::Heartbeat& heartbeat) const {
+// Puts the problems of the whole machine before the core's.
+void Shell::add_own_problems(protocol::Heartbeat& heartbeat) const {
   std::vector<protocol::WorkerProblem> own = board_.problems(runtime::now().steady);
   if (is_corrupted_on_purpose()) own.push_back(protocol::kCorruptedOnPurpose);
   for (auto one = own.rbegin(); one != own.rend(); ++one)
     heartbeat.problem.insert(0, one->message + (heartbeat.problem.empty() ? "" : "; "));
-  return own;
+  heartbeat.problems.insert(heartbeat.problems.begin(), own.begin(), own.end());
 }
 
 void Shell::perform(const Publish& effect) {
   protocol::Message message = effect.message;
   if (auto* heartbeat = std::get_if<protocol::Heartbeat>(&message)) add_own_problems(*heartbeat);
-  if (auto* report = std::get_if<protocol::HealthReport>(&message)) {
-    const auto own = add_own_problems(report->heartbeat);
-    report->problems.insert(report->problems.begin(), own.begin(), own.end());
-  }
   link_.publish(message);
 }
 
@@ -219,8 +215,7 @@ void Shell::perform(const SendTensor& effect) {
                                                     effect.tensor, effect.data);
   auto stop = std::make_shared<std::atomic<bool>>(false);
   sending_[effect.stream] = stop;
-  const auto encode = compressor_.encoder(
-      {.task = effect.task, .tensor = effect.tensor, .reads_palettes = core_.hub_reads_palettes()});
+  const auto encode = compressor_.encoder({.task = effect.task, .tensor = effect.tensor});
   const auto source = [writer, stop, ended = ended_, encode,
                        stream = effect.stream](std::size_t bytes) -> std::optional<Blob> {
     auto chunk = stop->load() ? std::nullopt : writer->next(bytes);

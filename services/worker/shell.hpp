@@ -61,7 +61,7 @@ class Shell {
   void tick();
   void step(const Event& event);
 
-  std::vector<protocol::WorkerProblem> add_own_problems(protocol::Heartbeat& heartbeat) const;
+  void add_own_problems(protocol::Heartbeat& heartbeat) const;
   void perform(const Publish& effect);
   void perform(const Pulse& effect);
   void perform(const SendTensor& effect);

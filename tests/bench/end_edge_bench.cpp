@@ -196,7 +196,7 @@ class Experiment {
 
   protocol::ObservedCosts observed_costs(const std::string& name) {
     const json model = parse_json(cluster_.hyps({"describe", "model", name, "-o", "json"}));
-    protocol::ObservedCosts costs{ModelName(name), plans_.at(name).model_digest.high, {}, {}};
+    protocol::ObservedCosts costs{plans_.at(name).model_digest.high, {}, {}};
     for (const json& step : model.at("step_times")) {
       costs.steps.push_back({WorkerId(step.at("worker").get<std::string>()), step.at("decodes"),
                              step.at("first_node"), step.at("end_node"),

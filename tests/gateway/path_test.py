@@ -10,8 +10,8 @@ TYPES = {int(number): name for number, name in re.findall(
     r"\| (\d+) \| ([A-Z]\w+) \|", (ROOT / "common/cluster/protocol/FORMAT.md").read_text())}
 ANSWER = "hyps/c/+/answer"
 # These accompany every job, or have nothing to do with one.
-OTHERS = {"Chunk", "Forget", "Heartbeat", "HealthReport", "Query", "Reply", "CameraReport",
-          "Condition", "Pace", "ReadsPalettes", "RecordsChanged", "PutRecord", "Assign", "PartGet",
+OTHERS = {"Chunk", "Forget", "Heartbeat", "Query", "Reply", "CameraReport",
+          "Condition", "Pace", "RecordsChanged", "PutRecord", "Assign", "PartGet",
           "Part", "CameraUrgent"}
 
 

@@ -64,7 +64,7 @@ inline Tally expect_plans_equal_the_whole(const cnn::Graph& graph, int plans) {
     auto plan = partition::make_plan(graph, random_cuts(graph, layers, draw));
     EXPECT_TRUE(plan.ok()) << plan.error().message;
     if (!plan.ok()) break;
-    if (seed % 2 == 0) partition::add_bands(graph, *plan, {}, 0);
+    if (seed % 2 == 0) partition::add_bands(graph, *plan, 0);
     if (seed % 3 != 0) partition::send_levels(graph, *plan);
     EXPECT_TRUE(partition::check(*plan).ok());
     const auto got = run_in_partitions(graph, *plan, inputs, *engine);

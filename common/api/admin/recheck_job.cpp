@@ -40,9 +40,8 @@ Result<tracking::SharedLabels> labels_for_recheck(Catalog& catalog, const std::s
   return labels_for_recheck(*small, *large);
 }
 
-Result<protocol::SubmitWithOptions> recheck_job(const tracking::Rechecks::Request& request,
-                                                const JobId& job, const std::string& model,
-                                                const std::string& source) {
+Result<protocol::Submit> recheck_job(const tracking::Rechecks::Request& request, const JobId& job,
+                                     const std::string& model, const std::string& source) {
   Blob jpeg = request.jpeg;
   if (const auto& area = request.area) {
     const image::Rect part{static_cast<int>(area->x1), static_cast<int>(area->y1),
@@ -50,10 +49,14 @@ Result<protocol::SubmitWithOptions> recheck_job(const tracking::Rechecks::Reques
     HYPS_TRY(std::string bytes, image::cut_out(jpeg, part));
     jpeg = Blob::of(std::move(bytes));
   }
-  return protocol::SubmitWithOptions{
-      .submit = {job, ModelName(model), source, "all", {}, std::move(jpeg), protocol::kRecheckName},
-      .durable = false,
-      .discoverable = false};
+  return protocol::Submit{.job = job,
+                          .model = ModelName(model),
+                          .source = source,
+                          .keep = "all",
+                          .picture = std::move(jpeg),
+                          .name = protocol::kRecheckName,
+                          .durability = "none",
+                          .discoverable = false};
 }
 
 Result<ImageResult> recheck_result(const Json& outcome) {

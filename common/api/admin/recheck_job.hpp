@@ -14,9 +14,8 @@ Result<tracking::SharedLabels> labels_for_recheck(Catalog& catalog, const std::s
                                                   const std::string& recheck,
                                                   Milliseconds max_age = Catalog::kCacheTime);
 
-Result<protocol::SubmitWithOptions> recheck_job(const tracking::Rechecks::Request& request,
-                                                const JobId& job, const std::string& model,
-                                                const std::string& source);
+Result<protocol::Submit> recheck_job(const tracking::Rechecks::Request& request, const JobId& job,
+                                     const std::string& model, const std::string& source);
 Result<ImageResult> recheck_result(const Json& outcome);
 
 }  // namespace hyps

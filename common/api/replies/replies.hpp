@@ -88,13 +88,14 @@ struct Model : ModelState {
   std::string keep = "all", weights = "full", precision = "fp32", durability = "full";
   std::int64_t partitions = 0, jobs_waiting = 0, jobs_running = 0, jobs_done = 0, jobs_failed = 0,
                jobs_superseded = 0;
+  protocol::ModelWait waits_for{};
   bool available = false, submit = false, fast = false, fits_nowhere = false, short_results = false;
   Texts then{};
   std::optional<int> max_crops{};
   HYPS_MORE_KEYS(ModelState, plan, revision, objective, keep, weights, precision, durability,
                  partitions, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
-                 available, submit, kIfSet, windows, replaces, fast, fits_nowhere, then, max_crops,
-                 short_results)
+                 available, submit, kIfSet, windows, replaces, fast, fits_nowhere, waits_for, then,
+                 max_crops, short_results)
 };
 
 struct File {
@@ -439,6 +440,7 @@ struct ClusterStatus {
   std::int64_t jobs_waiting = 0, jobs_running = 0, jobs_done = 0, jobs_failed = 0,
                jobs_superseded = 0;
   std::optional<std::int64_t> disk_written_bytes_per_day{};
+  int protocol = 0;
   bool accepting = true, loopback_only = false;
   std::string machine{};
   double cores = 0;
@@ -456,7 +458,7 @@ struct ClusterStatus {
   [[nodiscard]] bool can(const char* what) const {
     return std::ranges::count(capabilities, what) > 0;
   }
-  HYPS_KEYS(release, access, problem, capabilities, advice, workers_quarantined, unix_ms,
+  HYPS_KEYS(release, protocol, access, problem, capabilities, advice, workers_quarantined, unix_ms,
             disk_bytes_per_s, link_bytes_per_s, workers_online, workers_offline, votes_open, voters,
             dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
             accepting, models, kIfSet, disk_written_bytes_per_day, gateways, accelerators, cameras,

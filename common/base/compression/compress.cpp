@@ -166,9 +166,9 @@ std::byte* write_with_palette(Compressor& compressor, std::size_t words, std::by
 }
 
 std::byte* write_block(Compressor& compressor, const std::byte* raw, std::size_t words,
-                       bool palettes, std::byte* to) {
+                       std::byte* to) {
   Parts& parts = compressor.parts;
-  if (palettes && compressor.palette.take(raw, words, parts)) {
+  if (compressor.palette.take(raw, words, parts)) {
     return write_with_palette(compressor, words, to);
   }
   const std::size_t count = take_apart(raw, words, parts);
@@ -270,7 +270,7 @@ Status read_block(Decompressor& decompressor, Bytes& compressed, std::byte* raw,
 
 }  // namespace
 
-Blob compress(Bytes raw, bool palettes) {
+Blob compress(Bytes raw) {
   const std::size_t words = raw.size() / kWord;
   const std::size_t blocks = (words + kBlockWords - 1) / kBlockWords;
   const std::size_t most =
@@ -279,7 +279,7 @@ Blob compress(Bytes raw, bool palettes) {
   std::byte* to = bytes.get();
   for (std::size_t start = 0; start < words; start += kBlockWords) {
     to = write_block(mine<Compressor>(), raw.data() + kWord * start,
-                     std::min(kBlockWords, words - start), palettes, to);
+                     std::min(kBlockWords, words - start), to);
   }
   const Bytes rest = raw.subspan(kWord * words);
   to = std::copy(rest.begin(), rest.end(), to);

@@ -13,9 +13,9 @@ namespace hyps::compression {
 // What is handled at a time; the scratch memory of a thread that does it is a little more.
 inline constexpr std::size_t kBlockBytes = 128U << 10U;
 
-// May be longer than `raw`, by 4 % at most. `palettes`: whoever reads it is later than 0.1.0; then
-// pictures, whose numbers are few different ones, come to about a quarter.
-Blob compress(std::span<const std::byte> raw, bool palettes = false);
+// May be longer than `raw`, by 4 % at most. Images, whose numbers are few different ones, come
+// to about a quarter.
+Blob compress(std::span<const std::byte> raw);
 
 // Fills `raw`. Errors: corrupt (`compressed` is not what compress() makes of so many bytes; what
 // `raw` then holds means nothing).

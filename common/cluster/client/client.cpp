@@ -10,6 +10,7 @@
 #include "common/base/printable.hpp"
 #include "common/base/random.hpp"
 #include "common/base/text.hpp"
+#include "common/cluster/messaging/inbox.hpp"
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/runtime/file_transfer.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -30,7 +31,6 @@ void set_request(protocol::Message& message, std::uint64_t request) {
   std::visit(
       [&](auto& body) {
         if constexpr (requires { body.request; }) body.request = request;
-        if constexpr (requires { body.deploy; }) body.deploy.request = request;
       },
       message);
 }
@@ -125,6 +125,7 @@ void Client::receive(bus::Message message) {
   if (is_hub_status && message.payload.text() == bus::kOnline) {
     online_hubs_.insert(message.topic);
     ++hub_arrivals_;
+    hub_protocol_ = bus::announced_protocol(message);
   } else if (is_hub_status && !message.payload.empty()) {
     online_hubs_.erase(message.topic);
   }
@@ -312,6 +313,11 @@ Result<nlohmann::json> Client::exchange(const bus::Message& message, std::uint64
     // A restart ends the pause, but not its first second: the hub's first status can follow the
     // request.
     wait(lock, kFirstPause, is_settled);
+    if (!is_settled() && !online_hubs_.empty() && hub_protocol_ != protocol::kProtocolVersion) {
+      awaited = Error{
+          ErrorKind::disconnected,
+          protocol::mismatch("this machine's hyps", protocol::kProtocolVersion, hub_protocol_)};
+    }
     wait(lock,
          std::min(pause - kFirstPause, std::chrono::ceil<Milliseconds>(deadline - Clock::now())),
          [&] { return is_settled() || connections_ + hub_arrivals_ != restarts; });
@@ -328,9 +334,7 @@ Result<nlohmann::json> Client::exchange(const bus::Message& message, std::uint64
   if (!reply->ok()) return reply->error();
   auto json = parse_json_or_discard(reply->value());
   if (!json.is_discarded()) return json;
-  return Error{
-      ErrorKind::corrupt,
-      "the hub's reply is not JSON; check that the hub and this program have compatible versions"};
+  return Error{ErrorKind::corrupt, "the hub's reply is not JSON"};
 }
 
 Result<nlohmann::json> Client::query(const std::string& what, const std::string& name,
@@ -468,24 +472,24 @@ Result<Blob> Client::output(const std::string& job, const std::string& tensor, s
 Result<bool> Client::submit(protocol::Submit picture, const Properties& properties) {
   picture.answer_topic = answer_topic();
   Lock lock(mutex_);
-  if (!hub_reads_submits_) {
+  // The first request shows whether the broker lets this user send frames.
+  if (!may_send_frames_) {
     lock.unlock();
     const auto model = query("model", picture.model.text);
     if (!model.ok() && !is_refusal(model.error())) return model.error();
     lock.lock();
-    hub_reads_submits_ =
-        model.ok() && model->value("submit", false) && !forbidden_.contains(bus::outbox(self_));
+    may_send_frames_ = model.ok() && !forbidden_.contains(bus::outbox(self_));
   }
-  const bool in_chunks = *hub_reads_submits_ && properties.empty() &&
-                         picture.picture.size() <= PictureLine::kMostBytes;
+  const bool in_chunks =
+      *may_send_frames_ && properties.empty() && picture.picture.size() <= PictureLine::kMostBytes;
   lock.unlock();
   if (!in_chunks) return publish_input(picture, properties);
   return enqueue(picture.job, protocol::encode(picture));
 }
 
-bool Client::submit_with_options(protocol::SubmitWithOptions image) {
-  image.submit.answer_topic = answer_topic();
-  return enqueue(image.submit.job, protocol::encode(image));
+bool Client::send(protocol::Submit image) {
+  image.answer_topic = answer_topic();
+  return enqueue(image.job, protocol::encode(image));
 }
 
 bool Client::enqueue(const JobId& job, Blob frame) {
@@ -509,15 +513,15 @@ bool Client::is_queued(const JobId& job) {
   return line_ != nullptr && line_connection_ == connections() && line_->contains(job);
 }
 
-std::optional<Blob> Client::infer(const protocol::SubmitWithOptions& image, Milliseconds timeout) {
-  const JobId& job = image.submit.job;
+std::optional<Blob> Client::infer(const protocol::Submit& image, Milliseconds timeout) {
+  const JobId& job = image.job;
   const auto deadline = Clock::now() + timeout;
   Lock lock(mutex_);
   const auto& awaited = outcomes_[job.text];
   while (!awaited && Clock::now() < deadline) {
     const int restarts = connections_ + hub_arrivals_;
     lock.unlock();
-    submit_with_options(image);
+    send(image);
     lock.lock();
     wait(lock, std::chrono::ceil<Milliseconds>(deadline - Clock::now()),
          [&] { return awaited || connections_ + hub_arrivals_ != restarts; });

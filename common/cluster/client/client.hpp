@@ -76,8 +76,8 @@ class Client {
   // room for it yet. What was under way when connections() rises has to be submitted again.
   using Properties = std::vector<std::pair<std::string, std::string>>;  // See docs/API.md.
   Result<bool> submit(protocol::Submit picture, const Properties& properties = {});
-  // The same for a hub with capability::kGateways.
-  bool submit_with_options(protocol::SubmitWithOptions image);
+  // The same for a client that is known to be allowed to send frames. It never blocks.
+  bool send(protocol::Submit image);
   // Sends a message that gets no reply, and that the caller repeats.
   void notify(const protocol::Message& message);
   // Permits arrive through next_message().
@@ -86,7 +86,7 @@ class Client {
   [[nodiscard]] bool is_queued(const JobId& job);
   // Submits an image, again if the broker or the hub restarts, and returns the outcome's JSON.
   // After the timeout, it cancels the job and returns nothing.
-  std::optional<Blob> infer(const protocol::SubmitWithOptions& image, Milliseconds timeout);
+  std::optional<Blob> infer(const protocol::Submit& image, Milliseconds timeout);
   // Fails if the broker has refused an image for this model.
   [[nodiscard]] Status check_access(const ModelName& model) const;
 
@@ -148,14 +148,15 @@ class Client {
   bool is_closing_ = false;
   int connections_ = 0;
   int hub_arrivals_ = 0;
+  int hub_protocol_ = 0;
   int record_changes_ = 0;
   std::set<std::string> online_hubs_;
   std::string waiting_reason_;  // why there is no connection, as the bus says it
   bus::Obstacle obstacle_ = bus::Obstacle::unreachable;
-  std::string dropped_reason_;             // why the broker did not take what was last refused
-  std::set<std::string> forbidden_;        // Topics on which the broker has refused a message.
-  std::set<std::string> refused_;          // Like forbidden_, but tick() does not clear it.
-  std::optional<bool> hub_reads_submits_;  // unknown before the first one
+  std::string dropped_reason_;           // why the broker did not take what was last refused
+  std::set<std::string> forbidden_;      // Topics on which the broker has refused a message.
+  std::set<std::string> refused_;        // Like forbidden_, but tick() does not clear it.
+  std::optional<bool> may_send_frames_;  // It is unknown before the first image.
   // A caller adds an entry to these three while it waits, so that late replies are dropped.
   std::map<std::uint64_t, std::optional<Result<std::string>>> replies_;
   std::map<std::string, std::optional<Blob>> outcomes_;            // By job.

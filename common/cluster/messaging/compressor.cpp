@@ -26,12 +26,12 @@ Compressor::Compressor(const std::string& mode, std::function<double()> link_rat
                             : Mode::automatic),
       link_rate_(std::move(link_rate)) {}
 
-protocol::Chunk Compressor::choose(compression::Choice& choice, protocol::Chunk chunk, double link,
-                                   bool palettes) {
+protocol::Chunk Compressor::choose(compression::Choice& choice, protocol::Chunk chunk,
+                                   double link) {
   const compression::Time start = exact_now();
   if (!choice.wants(link, start)) return chunk;
   const std::uint64_t raw = chunk.size();
-  protocol::Chunk smaller = compressed(chunk, palettes);
+  protocol::Chunk smaller = compressed(chunk);
   const compression::Time end = exact_now();
   choice.tried(raw, smaller.data.size(), end - start, link, end);
   return choice.pays() ? smaller : chunk;
@@ -43,12 +43,11 @@ Compressor::Encoder Compressor::encoder(const Way& way, std::function<void(Sent)
                           "/" + way.peer];
   if (choice == nullptr) choice = std::make_shared<compression::Choice>();
   return [mode = mode_, link_rate = link_rate_, choice, further = way.further,
-          palettes = way.reads_palettes, sent = std::move(sent),
-          counted = Sent{}](protocol::Chunk chunk) mutable {
+          sent = std::move(sent), counted = Sent{}](protocol::Chunk chunk) mutable {
     if (chunk.total < kLeastBytes || chunk.data.empty()) return protocol::encode(std::move(chunk));
-    if (mode == Mode::on) chunk = compressed(std::move(chunk), palettes);
+    if (mode == Mode::on) chunk = compressed(std::move(chunk));
     if (mode == Mode::automatic) {
-      chunk = choose(*choice, std::move(chunk), rate_of(link_rate(), further), palettes);
+      chunk = choose(*choice, std::move(chunk), rate_of(link_rate(), further));
     }
     counted.bytes += chunk.size();
     counted.wire_bytes += chunk.data.size();

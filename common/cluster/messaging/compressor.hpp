@@ -35,9 +35,8 @@ class Compressor {
   struct Way {
     protocol::TaskKey task;
     std::string tensor;
-    std::string peer = {};        // empty: there is only one
-    double further = 0;           // limits the rate beyond the broker; 0: not known
-    bool reads_palettes = false;  // compression::compress
+    std::string peer = {};  // empty: there is only one
+    double further = 0;     // limits the rate beyond the broker; 0: not known
   };
   // For one stream. `sent` is called by whoever encodes the last chunk of kLeastBytes or more.
   Encoder encoder(const Way& way, std::function<void(Sent)> sent = {});
@@ -47,7 +46,7 @@ class Compressor {
   enum class Mode : std::uint8_t { automatic, on, off };
 
   [[nodiscard]] static protocol::Chunk choose(compression::Choice& choice, protocol::Chunk chunk,
-                                              double link, bool palettes);
+                                              double link);
 
   Mode mode_;
   std::function<double()> link_rate_;

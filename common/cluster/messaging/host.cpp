@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/version.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 
@@ -73,7 +74,8 @@ void Host::publish_status(const char* status, bool is_orderly_stop) {
   message.topic = options_.status_topic;
   message.payload = Blob::copy_of(std::string_view(status));
   message.retained = true;
-  message.properties = {{kProcessProperty, this_process()}};
+  message.properties = {{kProcessProperty, this_process()},
+                        {kProtocolProperty, std::to_string(protocol::kProtocolVersion)}};
   if (is_orderly_stop) message.properties.emplace_back(kStoppedProperty, "1");
   (void)publish(std::move(message));
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/runtime/log.hpp"
 
 namespace hyps::bus {
 
@@ -30,6 +31,7 @@ struct HandOver {
   void operator()(const UserInput&) const {}  // these two on no topic of ours
   void operator()(const UserQuery&) const {}
   void operator()(const PeerStatus&) const {}
+  void operator()(const OtherProtocol&) const {}  // The hub's status has caused a log line.
   template <typename Tensor>
   requires std::is_constructible_v<TensorNews, Tensor>
   void operator()(Tensor& e) const { to.tensor(std::move(e)); }
@@ -45,7 +47,12 @@ void HubLink::run(Handlers handlers, const std::atomic<bool>& stopped) {
   host_.subscribe(kHubStatus);
   Host::Handlers from_host;
   from_host.news = [&handlers](News news) { std::visit(HandOver{handlers}, news); };
-  from_host.hub = [&handlers](const PeerStatus& status) {
+  from_host.hub = [&](const PeerStatus& status) {
+    if (status.online && status.protocol != protocol::kProtocolVersion) {
+      runtime::log_error("hub.protocol",
+                         {{"why", protocol::mismatch(name_of(self_), protocol::kProtocolVersion,
+                                                     status.protocol)}});
+    }
     // A retained one was there before us: `connected` has said all already.
     if (status.online && !status.retained) handlers.hub_online();
   };

@@ -1,5 +1,6 @@
 #include "common/cluster/messaging/inbox.hpp"
 
+#include <charconv>
 #include <utility>
 
 #include "common/cluster/messaging/parcel.hpp"
@@ -22,6 +23,13 @@ StreamReader no_submits() {
 }
 
 }  // namespace
+
+int announced_protocol(const Message& status) {
+  const std::string text = status.property(kProtocolProperty);
+  int version = protocol::kFirstProtocolVersion;
+  std::from_chars(text.data(), text.data() + text.size(), version);
+  return version;
+}
 
 Inbox::Inbox(std::string from_hub, Bounds bounds, std::function<void(News)> take)
     : from_hub_(std::move(from_hub)),
@@ -56,6 +64,9 @@ void Inbox::take(Message message, Milliseconds now) {
 
 void Inbox::take_packet(const Peer& peer, const Message& packet, Milliseconds now) {
   unpack(packet.payload, [&](Result<protocol::Message> message) {
+    if (!message.ok() && message.error().kind == ErrorKind::unsupported &&
+        protocol_of(packet.payload) != protocol::kProtocolVersion)
+      return take_(OtherProtocol{peer, protocol_of(packet.payload)});
     if (!message.ok()) return take_(FrameDropped{to_string(peer), message.error().message});
     if (const auto* chunk = std::get_if<protocol::Chunk>(&*message)) {
       return take_chunk(peer, *chunk, now);
@@ -92,17 +103,13 @@ void Inbox::take_part_of_submit(const Peer& peer, const protocol::Chunk& chunk, 
   if (!*arrival) return;
   const auto message = protocol::decode((*arrival)->data);
   if (!message.ok()) return drop(message.error().message);
-  const auto* extended = std::get_if<protocol::SubmitWithOptions>(&*message);
-  const auto* submit =
-      extended != nullptr ? &extended->submit : std::get_if<protocol::Submit>(&*message);
+  const auto* submit = std::get_if<protocol::Submit>(&*message);
   if (submit == nullptr) return drop("a client's chunks must contain a Submit message");
   UserInput input{submit->model,        submit->picture,  submit->job.text,
                   submit->answer_topic, submit->job.text, submit->source,
                   submit->keep,         submit->name,     user_of(peer)};
-  if (extended != nullptr) {
-    input.durability = extended->durable ? "full" : "none";
-    input.is_discoverable = extended->discoverable;
-  }
+  input.durability = submit->durability;
+  input.is_discoverable = submit->discoverable;
   take_(std::move(input));
 }
 
@@ -164,8 +171,11 @@ void Inbox::take_status(const StatusTopic& of, const Message& message) {
     const bool came_up = online && !message.retained;
     if (role == Role::hub && came_up) streams_.drop_sender(to_string(kHub));
     if (role == Role::worker && !online) streams_.drop_sender(to_string(Peer{role, of.id}));
-    take_(PeerStatus{
-        {role, of.id}, online, message.retained, !message.property(kStoppedProperty).empty()});
+    take_(PeerStatus{{role, of.id},
+                     online,
+                     message.retained,
+                     !message.property(kStoppedProperty).empty(),
+                     announced_protocol(message)});
   }
 }
 

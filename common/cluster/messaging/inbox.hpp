@@ -55,7 +55,7 @@ struct UserInput {  // an image, on its model's topic or in a client's chunks
   std::string durability = {};  // "full" or "none"; empty for the model's setting.
   std::string outputs = {};     // "keep" stores the raw outputs.
   bool is_retained = false;     // It was published with the retain flag.
-  bool is_discoverable = true;  // See protocol::SubmitWithOptions.
+  bool is_discoverable = true;  // See protocol::Submit.
   bool has_waited = false;      // The broker kept it while the hub was away.
   bool begins_stream = false;   // Many more will follow.
 };
@@ -79,13 +79,20 @@ struct PeerStatus {
   bool online = false;
   bool retained = false;  // so it was before we asked
   bool is_orderly_stop = false;
+  int protocol = 0;  // The version that it has announced.
 };
+// The protocol version in a service's status message.
+int announced_protocol(const Message& status);
 struct FrameDropped {  // bytes that are no message, or not for the sender to send
   std::string from;
   std::string reason;
 };
+struct OtherProtocol {  // The peer has sent a frame of this version, which was dropped.
+  Peer peer;
+  int version = 0;
+};
 using News = std::variant<FromPeer, TensorComing, TensorArrived, TensorLost, UserInput, UserQuery,
-                          ForeignMessage, PeerStatus, FrameDropped>;
+                          ForeignMessage, PeerStatus, FrameDropped, OtherProtocol>;
 using TensorNews = std::variant<TensorComing, TensorArrived, TensorLost>;
 
 class Inbox {

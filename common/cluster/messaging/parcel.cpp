@@ -76,4 +76,10 @@ void unpack(const Blob& packet, const std::function<void(Result<protocol::Messag
   }
 }
 
+int protocol_of(const Blob& packet) {
+  const bool is_parcel = packet.text().starts_with(kParcelMagic);
+  const std::size_t first = is_parcel ? kParcelMagic.size() + kLengthBytes : 0;
+  return protocol::version_of(packet.slice(first, packet.size() - first));
+}
+
 }  // namespace hyps::bus

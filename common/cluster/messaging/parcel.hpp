@@ -26,4 +26,7 @@ std::vector<Blob> pack(std::vector<Blob> frames);
 // that is damaged nothing is taken: its length may be wrong, too.
 void unpack(const Blob& packet, const std::function<void(Result<protocol::Message>)>& take);
 
+// The version of its first frame. REQUIRES: unpack() has found a frame unsupported.
+int protocol_of(const Blob& packet);
+
 }  // namespace hyps::bus

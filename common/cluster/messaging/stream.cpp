@@ -29,9 +29,9 @@ std::optional<protocol::Chunk> StreamWriter::next(std::size_t bytes) {
   return chunk;
 }
 
-protocol::Chunk compressed(protocol::Chunk chunk, bool palettes) {
+protocol::Chunk compressed(protocol::Chunk chunk) {
   if (chunk.raw_bytes != 0) return chunk;
-  Blob data = compression::compress(chunk.data.bytes(), palettes);
+  Blob data = compression::compress(chunk.data.bytes());
   if (data.size() >= chunk.data.size()) return chunk;
   chunk.raw_bytes = chunk.data.size();
   chunk.data = std::move(data);

@@ -35,7 +35,7 @@ class StreamWriter {
 };
 
 // The chunk with its data compressed; as it is, where that makes it no smaller.
-protocol::Chunk compressed(protocol::Chunk chunk, bool palettes = false);
+protocol::Chunk compressed(protocol::Chunk chunk);
 
 // The bytes of a feature map that is arriving, in memory of its size, which is not touched before.
 // One thread appends; any thread may read what is there already, for it does not change any more,

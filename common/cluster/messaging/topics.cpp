@@ -155,4 +155,8 @@ bool is_reserved(const ModelName& model) {
   return std::find(names.begin(), names.end(), model.text) != names.end();
 }
 
+std::string name_of(const Peer& peer) {
+  return std::string("the ") + service_of(peer.role) + " " + peer.id;
+}
+
 }  // namespace hyps::bus

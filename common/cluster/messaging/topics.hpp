@@ -20,6 +20,7 @@ struct Peer {
 };
 inline const Peer kHub{Role::hub, {}};    // whichever it is
 std::string to_string(const Peer& peer);  // "worker w1"
+std::string name_of(const Peer& peer);    // For messages to the user, such as "the worker w2".
 const char* service_of(Role role);        // "worker": as in its status topic
 
 std::string inbox(const Peer& peer);   // "hyps/w/w1/in"  hub → peer; frames of messages
@@ -42,7 +43,8 @@ inline constexpr const char* kOffline = "offline";
 // because a bridge may bring an old one back. The second marks an orderly stop.
 inline constexpr const char* kProcessProperty = "hyps-process";
 inline constexpr const char* kStoppedProperty = "hyps-stopped";
-const std::string& this_process();  // A random ID.
+inline constexpr const char* kProtocolProperty = "hyps-protocol";  // The sender's version.
+const std::string& this_process();                                 // A random ID.
 struct StatusTopic {
   std::string service;  // "hub", "manager", "worker", "voter"
   std::string id;

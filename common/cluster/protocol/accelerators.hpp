@@ -13,11 +13,6 @@
 
 namespace hyps::protocol {
 
-namespace capability {
-// A hub uses accelerators. A worker can talk to their servers.
-inline constexpr const char* kAccelerators = "accelerators";
-}  // namespace capability
-
 inline constexpr const char* kAcceleratorIsa = "accelerator";  // In its WorkerInfo.
 inline constexpr std::string_view kAcceleratorRecords = "accelerator/";
 inline constexpr std::string_view kKnownImageRecords = "known-image/";

@@ -1,4 +1,4 @@
-// The problems that concern a whole worker. Hubs before 0.7.0 recognise them by their messages.
+// The problems that concern a whole worker.
 #pragma once
 
 #include "common/cluster/protocol/worker.hpp"

@@ -7,18 +7,10 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/ids.hpp"
+#include "common/cluster/protocol/model_options.hpp"
 #include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::protocol {
-
-// Among a model's files: of pictures of one source that wait only the newest is computed. The name
-// says it all; who does not know it takes it for one more file.
-inline constexpr const char* kKeepNewestFile = "keep-newest";
-// Likewise: the model's weights are rounded to halves, and its partitions' files have them as such.
-inline constexpr const char* kHalfWeightsFile = "half-weights";
-// Likewise: it is a part of a larger model, whose pictures it does not see. Any worker may have any
-// of its partitions.
-inline constexpr const char* kAnyZoneFile = "any-zone";
 
 // The model's files are in the store (PartPut) before this is sent. Answered by Reply when the hub
 // has synced the record; planning follows, `hyps get models` tells how it goes.
@@ -30,21 +22,11 @@ struct Deploy {
   std::string replication =
       {};                      // JSON (common/plan/partition), for the manager's plan; empty: none
   std::string objective = {};  // of the manager's plan (partition::Objective); empty: latency
+  ModelOptions options = {};
   bool operator==(const Deploy&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(request, model, files, plan_json, replication, objective);
-  }
-};
-
-// Replaces Deploy for hubs that have capability::kModelOptions.
-struct DeployWithOptions {
-  Deploy deploy;
-  std::string options;  // See encode_options.
-  bool operator==(const DeployWithOptions&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(deploy, options);
+    a(request, model, files, plan_json, replication, objective, options);
   }
 };
 
@@ -141,32 +123,22 @@ struct OutputGet {
 struct Submit {
   JobId job;
   ModelName model;
-  std::string source;  // this and the next as the user properties of an input
-  std::string keep;
-  std::string answer_topic;
+  std::string source = {};  // this and the next as the user properties of an input
+  std::string keep = {};
+  std::string answer_topic = {};
   Blob picture;
-  std::string name = {};  // as the user property
+  std::string name = {};        // as the user property
+  std::string durability = {};  // "full" or "none". Empty stands for the model's setting.
+  bool discoverable = true;     // The hub announces the source to Home Assistant.
   bool operator==(const Submit&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(job, model, source, keep, answer_topic, picture, name);
+    a(job, model, source, keep, answer_topic, picture, name, durability, discoverable);
   }
 };
 
 // A gateway gives this name to the image of a recheck, and makes it not discoverable.
 inline constexpr const char* kRecheckName = "recheck";
-
-// Replaces Submit for hubs that have capability::kGateways.
-struct SubmitWithOptions {
-  Submit submit;
-  bool durable = true;
-  bool discoverable = true;  // The hub announces the source to Home Assistant.
-  bool operator==(const SubmitWithOptions&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(submit, durable, discoverable);
-  }
-};
 
 // Stores text that the hub does not interpret, such as a camera's definition. An empty value
 // deletes the record. The hub replies when the change is on disk.
@@ -181,9 +153,8 @@ struct PutRecord {
   }
 };
 
-// Adds a camera's events to the history, and replaces its scene in the same write. Only for hubs
-// that have capability::kEvents. The hub replies when they are stored, and ignores an event whose
-// ID it already has.
+// Adds a camera's events to the history, and replaces its scene in the same write. The hub
+// replies when they are stored, and ignores an event whose ID it already has.
 struct PutEvents {
   struct Event {
     std::string json;  // As in docs/API.md.
@@ -206,8 +177,8 @@ struct PutEvents {
   }
 };
 
-// A gateway has a new frame of a camera, and sends it when the hub replies with FramePermit. Only
-// for hubs that have capability::kOffers. Repeating an offer is harmless.
+// A gateway has a new frame of a camera, and sends it when the hub replies with FramePermit.
+// Repeating an offer is harmless.
 struct FrameOffer {
   ModelName model;
   std::string source;

@@ -12,14 +12,13 @@ namespace hyps::protocol {
 namespace {
 
 constexpr std::array<char, 4> kMagic{'H', 'Y', 'P', 'S'};
-constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kChecksumOffset = kMagic.size();
 constexpr std::size_t kCheckedOffset = kChecksumOffset + sizeof(std::uint64_t);
 constexpr std::size_t kTypeCount = std::variant_size_v<Message::variant>;
 static_assert(kTypeCount <= 256, "the type is one byte");
 
 void write_checked(frame::FrameWriter& writer, const Message& message) {
-  writer.integer(kVersion);
+  writer.integer<std::uint8_t>(kProtocolVersion);
   writer.integer(static_cast<std::uint8_t>(message.index()));
   std::visit([&](const auto& content) { writer(content); }, message);
 }
@@ -42,16 +41,10 @@ constexpr auto kBodyReaders = body_readers(std::make_index_sequence<kTypeCount>(
 Result<Message> read_checked(const Blob& frame) {
   frame::FrameReader reader(frame, kCheckedOffset);
   const auto version = reader.integer<std::uint8_t>();
-  if (version != kVersion) {
-    return Error{ErrorKind::unsupported, "frame of version " + std::to_string(version) +
-                                             "; this program speaks version " +
-                                             std::to_string(kVersion)};
-  }
+  if (version != kProtocolVersion)
+    return Error{ErrorKind::unsupported, "frame of protocol " + std::to_string(version)};
   const auto type = reader.integer<std::uint8_t>();
-  if (type >= kTypeCount) {
-    return Error{ErrorKind::unsupported,
-                 "frame of unknown type " + std::to_string(type) + "; the sender is newer"};
-  }
+  if (type >= kTypeCount) return invalid("frame of unknown type " + std::to_string(type));
   Message message = kBodyReaders.at(type)(reader);
   if (reader.remaining() != 0) {
     return Error{ErrorKind::invalid, "frame of type " + std::to_string(type) + " has " +
@@ -98,5 +91,7 @@ Result<Message> decode(const Blob& frame) {
     return Error{ErrorKind::invalid, std::string("malformed frame: ") + problem.what()};
   }
 }
+
+int version_of(const Blob& frame) { return std::to_integer<int>(frame.data()[kCheckedOffset]); }
 
 }  // namespace hyps::protocol

@@ -7,14 +7,7 @@
 
 namespace hyps::protocol {
 
-namespace capability {
-// A hub accepts kMaxModelFiles. A worker runs Int8MatMul, and bundles with such files.
-inline constexpr const char* kLargeModels = "large-models";
-// A worker uploads a cached file after a PartGet.
-inline constexpr const char* kReturnsFiles = "returns-files";
-}  // namespace capability
-
-inline constexpr std::size_t kMaxModelFiles = 2048;  // Releases before 0.5.0 accept 64.
+inline constexpr std::size_t kMaxModelFiles = 2048;
 
 // "weights.bin", or a separate weight such as "weights.bin.17".
 inline bool is_weights_file(std::string_view name) { return name.starts_with("weights.bin"); }

@@ -9,6 +9,9 @@ namespace hyps::protocol {
 // it.
 inline constexpr const char* kRegionsFile = "regions.json";
 
+// A model that was deployed with --weights half has this file.
+inline constexpr const char* kHalfWeightsFile = "half-weights";
+
 // A model that was deployed with --fast has this file (common/plan/bundle/README.md).
 inline constexpr const char* kFastFile = "fast.json";
 

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "common/base/ids.hpp"
-#include "common/cluster/protocol/capabilities.hpp"
 #include "common/cluster/protocol/model_options.hpp"
 #include "common/cluster/protocol/refs.hpp"
 #include "common/cluster/protocol/states.hpp"
@@ -36,12 +35,6 @@ struct BundleRef {
   }
 };
 
-// Problems of models that wait; others are told as their managers find them.
-inline constexpr const char* kWaitsForPlan = "waits for a manager to plan it";
-inline constexpr const char* kWaitsForWorkers = "waits for workers";
-// What begins so will not change before the workers do.
-inline constexpr const char* kFitsNowhere = "it fits nowhere: ";
-
 struct ModelRecord {
   ModelName name;
   std::vector<FileRef> files;
@@ -54,12 +47,13 @@ struct ModelRecord {
   std::string plan_json;
   std::vector<BundleRef> bundles;
   std::vector<Route> routes;
-  ModelOptions options = {};  // Not in the frame; HubReport carries it to managers.
+  ModelOptions options = {};
+  ModelWait waits_for = ModelWait::nothing;
   bool operator==(const ModelRecord&) const = default;
   template <typename A>
   void serialize(A& a) {
     a(name, files, wanted_plan_json, wanted_replication, wanted_objective, ByName(state), problem,
-      plan, plan_json, bundles, routes);
+      plan, plan_json, bundles, routes, options, ByName(waits_for));
   }
 };
 
@@ -68,10 +62,14 @@ struct WorkerState {
   bool online = false;
   bool known = true;  // false: the hub has come up and heard neither it nor its last will since
   bool quarantined = false;  // proven to lie: it may compute in the shadow of others only
+  bool draining = false;
+  bool refused = false;  // It has come back with another protocol version.
+  Pace pace = {};
+  Condition condition = {};
   bool operator==(const WorkerState&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(info, online, known, quarantined);
+    a(info, online, known, quarantined, draining, refused, pace, condition);
   }
 };
 
@@ -94,65 +92,7 @@ struct ManagerHello {  // at each connect; answered by Snapshot
     a(id);
   }
 };
-// Everything a manager has to know; sent at ManagerHello and, whole again, after each change of a
-// worker or model. Its version rises.
-struct Snapshot {
-  std::uint64_t version = 0;
-  std::vector<WorkerState> workers;
-  std::vector<ModelRecord> models;
-  std::vector<LatePartition> late = {};
-  bool operator==(const Snapshot&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(version, workers, models, late);
-  }
-};
-// Before each Snapshot: plans whose bundles' files are gone from the store; to be made again as
-// they were, from the model's files.
-struct Damaged {
-  std::vector<PlanId> plans;
-  bool operator==(const Damaged&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(plans);
-  }
-};
-struct WorkerPace {
-  WorkerId worker;
-  Pace pace;
-  bool operator==(const WorkerPace&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(worker, pace);
-  }
-};
-// Before each Snapshot: of the workers that have told theirs.
-struct Paces {
-  std::vector<WorkerPace> workers;
-  bool operator==(const Paces&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(workers);
-  }
-};
-struct WorkerCondition {
-  WorkerId worker;
-  Condition condition;
-  bool operator==(const WorkerCondition&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(worker, condition);
-  }
-};
-// Before each Snapshot: of the workers whose is known.
-struct Conditions {
-  std::vector<WorkerCondition> workers;
-  bool operator==(const Conditions&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(workers);
-  }
-};
+// The worker is to hold the plan's whole layers too, because images come from its sources.
 struct SourceWorker {
   PlanId plan;
   WorkerId worker;
@@ -162,69 +102,14 @@ struct SourceWorker {
     a(plan, worker);
   }
 };
-// Before each Snapshot: workers that are to have a plan's whole layers too, since pictures come
-// from sources of theirs.
-struct SourceWorkers {
-  std::vector<SourceWorker> workers;
-  bool operator==(const SourceWorkers&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(workers);
-  }
-};
-struct AvoidedWorker {
-  ModelName model;
-  WorkerId worker;
-  bool operator==(const AvoidedWorker&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(model, worker);
-  }
-};
-// Precedes a Snapshot if there are workers that cannot load a model, or keep failing at it.
-struct AvoidedWorkers {
-  std::vector<AvoidedWorker> workers;
-  bool operator==(const AvoidedWorkers&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(workers);
-  }
-};
-struct PictureSize {
-  ModelName model;
-  std::uint64_t bytes = 0;
-  bool operator==(const PictureSize&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(model, bytes);
-  }
-};
-// Before each Snapshot: how large what is sent to a model is lately, of those that were sent any.
-struct PictureSizes {
-  std::vector<PictureSize> models;
-  bool operator==(const PictureSizes&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(models);
-  }
-};
+// How fast a worker has been with one model.
 struct ModelPace {
-  ModelName model;
   WorkerId worker;
   double gflops = 0;  // of all its cores, while no other program needs them
   bool operator==(const ModelPace&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(model, worker, gflops);
-  }
-};
-// Before each Snapshot: how fast workers were with the models that they computed.
-struct ModelPaces {
-  std::vector<ModelPace> paces;
-  bool operator==(const ModelPaces&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(paces);
+    a(worker, gflops);
   }
 };
 // The time that a worker takes for a range of the network's nodes, without other load.
@@ -249,49 +134,61 @@ struct MapRatio {
     a(tensor, ratio);
   }
 };
-// Before each Snapshot, for each model whose present plan has finished enough jobs.
+// It has no steps until the model's present plan has finished enough jobs.
 struct ObservedCosts {
-  ModelName model;
   std::uint64_t structure = 0;  // See partition::structure_digest_of.
   std::vector<StepTime> steps;
   std::vector<MapRatio> maps;
   bool operator==(const ObservedCosts&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(model, structure, steps, maps);
-  }
-};
-// Before each Snapshot: workers that are to hold nothing, though they are there.
-struct Draining {
-  std::vector<WorkerId> workers;
-  bool operator==(const Draining&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(workers);
+    a(structure, steps, maps);
   }
 };
 
+// What the hub has observed of a model since it started.
 struct ModelReport {
-  std::string options;        // See encode_options.
-  bool is_streaming = false;  // Its load calls for a throughput plan.
+  ModelName model;
+  bool is_streaming = false;        // Its load calls for a throughput plan.
+  std::uint64_t picture_bytes = 0;  // The size of its recent images, or 0.
+  std::vector<ModelPace> paces = {};
+  ObservedCosts costs = {};
+  std::vector<WorkerId> avoided = {};  // They cannot load it, or keep failing at it.
   bool operator==(const ModelReport&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(options, is_streaming);
+    a(model, is_streaming, picture_bytes, paces, costs, avoided);
   }
 };
 
-// Precedes the Snapshot of the same version.
-struct HubReport {
-  std::uint64_t version = 0;
-  Capabilities capabilities;
-  double link_rate = 0;             // In bytes per second; 0 if unknown.
-  double disk_rate = 0;             // Likewise.
-  std::vector<ModelReport> models;  // In the order of Snapshot::models.
-  bool operator==(const HubReport&) const = default;
+// The hub's own resources. The rates are in bytes per second, and 0 means unknown.
+struct HubInfo {
+  double link_rate = 0;
+  double disk_rate = 0;
+  std::string machine = {};
+  double cores = 0;
+  bool operator==(const HubInfo&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(version, capabilities, link_rate, disk_rate, models);
+    a(link_rate, disk_rate, machine, cores);
+  }
+};
+
+// Everything that a manager has to know. The hub sends it whole, after ManagerHello and after each
+// change of a worker or model. Its version rises.
+struct Snapshot {
+  std::uint64_t version = 0;
+  std::vector<WorkerState> workers;
+  std::vector<ModelRecord> models;
+  std::vector<LatePartition> late = {};
+  std::vector<PlanId> damaged = {};  // Files of their bundles are gone, and must be made again.
+  std::vector<SourceWorker> source_workers = {};
+  std::vector<ModelReport> reports = {};
+  HubInfo hub = {};
+  bool operator==(const Snapshot&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(version, workers, models, late, damaged, source_workers, reports, hub);
   }
 };
 
@@ -319,16 +216,16 @@ struct SetRoutes {
     a(plan, routes, problem);
   }
 };
-struct ModelFailed {  // it cannot be planned: why (state "failed"), or what it waits for
-                      // ("waiting")
+// The model cannot be planned. It has failed for good if it waits for nothing.
+struct ModelFailed {
   ModelName model;
   std::vector<FileRef> model_files;
-  bool permanent = true;
+  ModelWait waits_for = ModelWait::nothing;
   std::string problem;
   bool operator==(const ModelFailed&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(model, model_files, permanent, problem);
+    a(model, model_files, ByName(waits_for), problem);
   }
 };
 

@@ -14,18 +14,15 @@
 
 namespace hyps::protocol {
 
-// The index in this list is the type number on the wire: append only.
+// The index in this list is the type number on the wire.
 // Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Message
-    : std::variant<
-          Hello, Heartbeat, TaskDone, TaskFailed, Assign, Run, Forget, Chunk, PartPut, PartStored,
-          PartGet, Part, Refused, Deploy, Remove, Query, Reply, ManagerHello, Snapshot, SetPlan,
-          SetRoutes, ModelFailed, VoterHello, Ballot, Verdict, Backup, Replay, SayHello, Damaged,
-          OutputGet, Lacking, Cancel, Submit, Pace, Paces, ReadsPalettes, Drain, Draining,
-          Condition, Conditions, KeepProfile, Sources, SourceWorkers, GoesOn, GoOn, PictureSizes,
-          ModelPaces, Capabilities, DeployWithOptions, HubReport, SubmitWithOptions, PutRecord,
-          FrameOffer, FramePermit, CameraReport, RecordsChanged, TaskAssignment, PutEvents,
-          CameraUrgent, ObservedCosts, AvoidedWorkers, HealthReport, TaskFailure, Reserves> {
+    : std::variant<Hello, Heartbeat, Pace, Condition, TaskDone, TaskFailure, Lacking, SayHello,
+                   Assign, TaskAssignment, Forget, Chunk, PartPut, PartStored, PartGet, Part,
+                   Refused, ManagerHello, Snapshot, SetPlan, SetRoutes, ModelFailed, VoterHello,
+                   Ballot, Verdict, Query, Reply, Deploy, Remove, Backup, Replay, Cancel, Drain,
+                   KeepProfile, OutputGet, Submit, PutRecord, RecordsChanged, PutEvents, FrameOffer,
+                   FramePermit, CameraUrgent, CameraReport> {
   using variant::variant;
   Message(const Message& other);
   Message(Message&& other) noexcept;

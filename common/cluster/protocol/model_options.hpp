@@ -35,6 +35,12 @@ struct ModelOptions {
     return !strategy.empty() || !pins.empty() || !forbidden.empty() || !tiers.empty();
   }
   bool operator==(const ModelOptions&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(keep_newest, half_weights, any_zone, durable, fixed_objective, copies, fp16, int8,
+      scaled_jpeg, short_results, all_replicas, strategy, pins, forbidden, tiers, windows, then,
+      max_crops);
+  }
 };
 
 // Options travel and are stored as JSON, so that later releases can add fields.

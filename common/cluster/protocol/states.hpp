@@ -48,7 +48,12 @@ constexpr auto enum_names(ModelState /*state*/) {
   return std::array{"", "waiting", "ready", "failed"};
 }
 
-// A camera's state is unknown while a gateway before 0.4.0 may be reading it.
+// What a model in the state `waiting` waits for. Only a change of the workers ends the last.
+enum class ModelWait : std::uint8_t { nothing, plan, workers, larger_workers };
+constexpr auto enum_names(ModelWait /*wait*/) {
+  return std::array{"", "plan", "workers", "larger_workers"};
+}
+
 enum class CameraState : std::uint8_t { unknown, starting, online, failed, off };
 constexpr auto enum_names(CameraState /*state*/) {
   return std::array{"unknown", "starting", "online", "failed", "off"};

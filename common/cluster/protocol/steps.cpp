@@ -12,8 +12,6 @@ std::string steps_fingerprint() {
   return std::string(kStepsRevision) + system.machine + "-" + gnu_get_libc_version();
 }
 
-bool has_exact_steps(std::string_view fingerprint) { return !decoders_of(fingerprint).empty(); }
-
 std::string_view decoders_of(std::string_view fingerprint) {
   const std::size_t at = fingerprint.find(kStepsRevision);
   if (at == std::string_view::npos) return {};

@@ -41,13 +41,11 @@ struct Ballot {
   std::uint64_t number = 0;  // of this ballot; a Verdict repeats it
   std::uint32_t quorum = 1;
   std::uint32_t outstanding = 0;  // replicas that may still vote
-  double atol = 0;                // for voters of 0.1.0, which do not know a tensor's scale: among
-  double rtol = 0;                // different arithmetic |a - b| <= atol + rtol * |b|
   std::vector<Vote> votes;
   bool operator==(const Ballot&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(task, number, quorum, outstanding, atol, rtol, votes);
+    a(task, number, quorum, outstanding, votes);
   }
 };
 

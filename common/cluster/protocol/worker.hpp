@@ -1,6 +1,7 @@
 // Between workers and the hub.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -8,6 +9,7 @@
 
 #include "common/base/digest.hpp"
 #include "common/base/ids.hpp"
+#include "common/cluster/protocol/capabilities.hpp"
 #include "common/cluster/protocol/failure.hpp"
 #include "common/cluster/protocol/refs.hpp"
 
@@ -22,37 +24,40 @@ struct WorkerInfo {
   std::string isa;
   std::string arithmetic;       // The numerics fingerprint: equal ones compute identical bits.
   std::uint32_t max_batch = 1;  // tasks of one partition that it computes in one go
+  std::vector<std::string> capabilities = {capability::kFusion, capability::kRegions};
+
+  [[nodiscard]] bool can(std::string_view what) const {
+    return std::ranges::count(capabilities, what) > 0;
+  }
   bool operator==(const WorkerInfo&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(id, incarnation, memory_bytes, cores, safe_zone, isa, arithmetic, max_batch);
+    a(id, incarnation, memory_bytes, cores, safe_zone, isa, arithmetic, max_batch, capabilities);
+  }
+};
+
+// The worker's compute speed. It is part of Hello, and is sent alone when it has changed.
+struct Pace {
+  double gflops = 0;                // of convolutions, on one core
+  double cores = 0;                 // that it may use; a control group may leave it a part of one
+  std::string machine;              // who has the same shares its cores; empty: not known
+  std::uint32_t machine_cores = 0;  // 0: not known
+  bool operator==(const Pace&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(gflops, cores, machine, machine_cores);
   }
 };
 
 // At each connect. The answer is Assign, and the unfinished tasks are sent again.
 struct Hello {
   WorkerInfo info;
+  Pace pace = {};
+  std::vector<std::string> sources = {};  // Their images are computed on this worker first.
   bool operator==(const Hello&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(info);
-  }
-};
-
-// Every second and whenever a partition was loaded or dropped; and every 200 ms on a connection of
-// its own, at most once (bus::Pulse). It renews the leases of the tasks it lists.
-struct Heartbeat {
-  std::uint64_t incarnation = 0;
-  std::vector<TaskKey> tasks;         // accepted and unfinished: receiving, waiting, computing,
-                                      // or done and not yet acknowledged by Forget
-  std::vector<PartitionName> loaded;  // "<plan>/<partition>", resident now
-  std::uint64_t resident_bytes = 0;   // of loaded partitions
-  std::string problem;                // why it cannot do its work; empty: all is well
-  std::uint64_t arriving_rate = 0;    // bytes/s that its link brings; 0: not told
-  bool operator==(const Heartbeat&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(incarnation, tasks, loaded, resident_bytes, problem, arriving_rate);
+    a(info, pace, sources);
   }
 };
 
@@ -96,15 +101,23 @@ struct WeightFault {
   }
 };
 
-// Replaces Heartbeat on the main connection, for hubs that have capability::kFailureCodes.
-struct HealthReport {
-  Heartbeat heartbeat;
-  std::vector<WorkerProblem> problems;
-  WeightFault fault = {};  // Several reports repeat it, because any may be lost.
-  bool operator==(const HealthReport&) const = default;
+// Every second and whenever a partition was loaded or dropped; and every 200 ms on a connection of
+// its own, at most once (bus::Pulse). It renews the leases of the tasks it lists.
+struct Heartbeat {
+  std::uint64_t incarnation = 0;
+  std::vector<TaskKey> tasks;         // accepted and unfinished: receiving, waiting, computing,
+                                      // or done and not yet acknowledged by Forget
+  std::vector<PartitionName> loaded;  // "<plan>/<partition>", resident now
+  std::uint64_t resident_bytes = 0;   // of loaded partitions
+  std::string problem;                // why it cannot do its work; empty: all is well
+  std::uint64_t arriving_rate = 0;    // bytes/s that its link brings; 0: not told
+  // The hub reads these two only on the main connection.
+  std::vector<WorkerProblem> problems = {};
+  WeightFault fault = {};  // Several heartbeats repeat it, because any may be lost.
+  bool operator==(const Heartbeat&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(heartbeat, problems, fault);
+    a(incarnation, tasks, loaded, resident_bytes, problem, arriving_rate, problems, fault);
   }
 };
 
@@ -119,7 +132,7 @@ struct TaskDone {
   std::vector<TensorRef> outputs;
   std::uint64_t compute_us = 0;
   std::uint64_t load_us = 0;  // 0: the partition was resident
-  Digest made_of;  // digest_of_inputs(Run::inputs); a task may be given again with others
+  Digest made_of;  // digest_of_inputs(Step::inputs); a task may be given again with others
   bool operator==(const TaskDone&) const = default;
   template <typename A>
   void serialize(A& a) {
@@ -127,19 +140,6 @@ struct TaskDone {
   }
 };
 
-struct TaskFailed {
-  TaskKey task;
-  Epoch epoch = 0;
-  bool permanent = false;  // the input's fault (no image, wrong shape): doing it again is no use
-  std::string message;
-  bool operator==(const TaskFailed&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task, epoch, permanent, message);
-  }
-};
-
-// Replaces TaskFailed for hubs that have capability::kFailureCodes.
 struct TaskFailure {
   TaskKey task;
   Epoch epoch = 0;
@@ -157,8 +157,8 @@ struct TaskFailure {
   }
 };
 
-// An input that the Run of this task calls shared is not here, and no task is about to get it: send
-// the inputs.
+// An input that the step of this task calls shared is not here, and no task is about to get it:
+// send the inputs.
 struct Lacking {
   TaskKey task;
   Epoch epoch = 0;
@@ -166,19 +166,6 @@ struct Lacking {
   template <typename A>
   void serialize(A& a) {
     a(task, epoch);
-  }
-};
-
-// Beside each Hello: how fast the worker is, for whoever plans.
-struct Pace {
-  double gflops = 0;                // of convolutions, on one core
-  double cores = 0;                 // that it may use; a control group may leave it a part of one
-  std::string machine;              // who has the same shares its cores; empty: not known
-  std::uint32_t machine_cores = 0;  // 0: not known
-  bool operator==(const Pace&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(gflops, cores, machine, machine_cores);
   }
 };
 
@@ -193,23 +180,6 @@ struct Condition {
   void serialize(A& a) {
     a(sending_rate, arriving_rate, round_trip_s, slowdown);
   }
-};
-
-// Beside each Hello of a worker that has any: sources whose pictures are computed there first.
-struct Sources {
-  std::vector<std::string> sources;
-  bool operator==(const Sources&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(sources);
-  }
-};
-
-// Beside each Hello: this worker takes GoOn.
-struct GoesOn {
-  bool operator==(const GoesOn&) const = default;
-  template <typename A>
-  void serialize(A& /*a*/) {}
 };
 
 // ---- hub → worker -------------------------------------------------------------------------
@@ -232,21 +202,12 @@ struct AssignedPartition {
 struct Assign {
   std::uint64_t incarnation = 0;  // meant for this one
   std::vector<AssignedPartition> partitions;
+  // The last partitions are reserves. They rarely run, and so get only the memory that is left.
+  std::uint32_t reserves = 0;
   bool operator==(const Assign&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(incarnation, partitions);
-  }
-};
-
-// It precedes an Assign, whose last partitions are reserves. They rarely run, and so get only the
-// memory that the others leave.
-struct Reserves {
-  std::uint32_t count = 0;
-  bool operator==(const Reserves&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(count);
+    a(incarnation, partitions, reserves);
   }
 };
 
@@ -277,39 +238,6 @@ struct TaskAssignment {
   }
 };
 
-// Releases before 0.4.0 use Run and GoOn instead of TaskAssignment (compat.hpp).
-// Compute this. The inputs travel as Chunk streams of the same task.
-struct Run {
-  TaskKey task;
-  Epoch epoch = 0;
-  std::vector<TensorRef> inputs;
-  // Say TaskDone only, and keep the outputs until the same Run comes again without this.
-  bool digests_only = false;
-  // Of `inputs`, by tensor: not sent, because another task of this job at this worker has it, or is
-  // about to. With capability::kResidentOutputs it may also name outputs, which the worker then
-  // keeps for the next tasks instead of sending them.
-  std::vector<std::string> shared = {};
-  bool operator==(const Run&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task, epoch, inputs, digests_only, shared);
-  }
-};
-
-// Before the Run of another task of the job: compute this one too, without a Run of its own, as
-// soon as its inputs are there among the results that this worker makes of the job.
-struct GoOn {
-  TaskKey task;
-  Epoch epoch = 0;
-  std::vector<std::string> inputs;  // by tensor, in the order of a Run
-  bool digests_only = false;        // as of Run; if not so, all results may leave together
-  bool operator==(const GoOn&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task, epoch, inputs, digests_only);
-  }
-};
-
 // The hub has the results (or wants them no more): forget the task.
 struct Forget {
   TaskKey task;
@@ -318,13 +246,6 @@ struct Forget {
   void serialize(A& a) {
     a(task);
   }
-};
-
-// The answer to Pace: this hub reads compressed chunks with palettes.
-struct ReadsPalettes {
-  bool operator==(const ReadsPalettes&) const = default;
-  template <typename A>
-  void serialize(A& /*a*/) {}
 };
 
 // Answered by Hello: a heartbeat came from a process that is not known to be there.

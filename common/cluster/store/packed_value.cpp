@@ -13,7 +13,7 @@ constexpr std::size_t kMinPackedBytes = std::size_t{64} << 10U;
 constexpr std::size_t kSampleBytes = std::size_t{16} << 10U;
 
 std::optional<Blob> shrink(const Blob& value) {
-  Blob bytes = compression::compress(value.bytes(), /*palettes=*/true);
+  Blob bytes = compression::compress(value.bytes());
   if (bytes.size() > value.size() / 10 * 9) return std::nullopt;
   return bytes;
 }

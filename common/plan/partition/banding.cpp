@@ -91,13 +91,8 @@ std::string footprint_key(const Partition& part) {
 
 class Banding {
  public:
-  Banding(const cnn::Graph& graph, Plan& plan, KnowBands known, std::int64_t bytes_of_message,
-          FootprintCache& cache)
-      : graph_(graph),
-        plan_(plan),
-        known_(known),
-        bytes_of_message_(bytes_of_message),
-        cache_(cache) {}
+  Banding(const cnn::Graph& graph, Plan& plan, std::int64_t bytes_of_message, FootprintCache& cache)
+      : graph_(graph), plan_(plan), bytes_of_message_(bytes_of_message), cache_(cache) {}
 
   void run() {
     auto& all = plan_.partitions;
@@ -152,7 +147,7 @@ class Banding {
     const std::vector<Range> needs = needs_of(whole);
     if (needs.empty()) return;
     for (const Range rows : needs) pieces.taken.push_back(pieces_with(pieces.rows, rows));
-    if (known_.hub && try_borders(makers, whole, pieces, needs)) return;
+    if (try_borders(makers, whole, pieces, needs)) return;
     const std::vector<Partition> before = tiles();
     replace_inputs(pieces.values, pieces);
     if (!measure_tiles()) restore(before);
@@ -190,7 +185,7 @@ class Banding {
   // Each cell before gives each of these tiles what that needs of it, and nothing else.
   void exchange_parts(const std::vector<std::size_t>& makers, const std::string& whole) {
     const std::vector<cnn::Region> needs = regions_needed(whole);
-    if (needs.empty() || !known_.hub) return;
+    if (needs.empty()) return;
     const std::vector<Partition> before = plan_.partitions;
     std::int64_t saved = 0;
     std::int64_t more = 0;
@@ -313,8 +308,7 @@ class Banding {
     for (Partition& other : plan_.partitions) {
       if (names_value(other.outputs, map.name)) maker = &other;
     }
-    if (maker == nullptr || is_sibling(maker->kind)) return nullptr;
-    return maker->kind == Kind::ingest && !known_.ingest ? nullptr : maker;
+    return maker == nullptr || is_sibling(maker->kind) ? nullptr : maker;
   }
 
   static void give_in_pieces(Partition& maker, const Value& map, const Pieces& pieces) {
@@ -383,7 +377,6 @@ class Banding {
 
   const cnn::Graph& graph_;
   Plan& plan_;
-  const KnowBands known_;
   const std::int64_t bytes_of_message_;
   FootprintCache& cache_;
   std::size_t group_ = 0;  // the first tile of the group that is looked at
@@ -392,10 +385,10 @@ class Banding {
 
 }  // namespace
 
-void add_bands(const cnn::Graph& graph, Plan& plan, KnowBands known, std::int64_t bytes_of_message,
+void add_bands(const cnn::Graph& graph, Plan& plan, std::int64_t bytes_of_message,
                FootprintCache* cache) {
   FootprintCache own;
-  Banding(graph, plan, known, bytes_of_message, cache != nullptr ? *cache : own).run();
+  Banding(graph, plan, bytes_of_message, cache != nullptr ? *cache : own).run();
 }
 
 }  // namespace hyps::partition

@@ -10,13 +10,6 @@ namespace hyps::partition {
 // A further message costs the hub and its link about as much as so many bytes.
 inline constexpr std::int64_t kBytesOfMessage = 32 << 10;
 
-// Which peers have the capability to handle bands.
-struct KnowBands {
-  bool ingest = true;    // workers: that the picture's map is given in bands
-  bool hub = true;       // that a tile is
-  bool decoding = true;  // A V-partition may decode the image.
-};
-
 // The cost and activation bytes of one graph's partitions. A search meets each of them many times.
 using FootprintCache = std::map<std::string, std::pair<cnn::Cost, std::int64_t>>;
 
@@ -24,7 +17,7 @@ using FootprintCache = std::map<std::string, std::pair<cnn::Cost, std::int64_t>>
 // every partition still fits the plan's threshold: of the tiles of a group before it a tile takes
 // the rows that it needs, or at least no other tiles. Nothing else changes. REQUIRES: the plan is
 // of this graph.
-void add_bands(const cnn::Graph& graph, Plan& plan, KnowBands known = {},
-               std::int64_t bytes_of_message = kBytesOfMessage, FootprintCache* cache = nullptr);
+void add_bands(const cnn::Graph& graph, Plan& plan, std::int64_t bytes_of_message = kBytesOfMessage,
+               FootprintCache* cache = nullptr);
 
 }  // namespace hyps::partition

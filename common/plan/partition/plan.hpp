@@ -103,7 +103,7 @@ bool is_fusable(const Plan& plan);
 // Describes that task. REQUIRES: is_fusable(plan).
 Partition fuse(const Plan& plan);
 
-// Whether the partition needs the `picture` capability.
+// Whether the partition reads or writes @picture.
 bool has_picture(const Partition& partition);
 // Has ingest tell report `picture`, if it does not yet. REQUIRES: check() took the plan.
 void add_picture(Plan& plan, const cnn::Value& picture);

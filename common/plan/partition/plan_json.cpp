@@ -341,7 +341,8 @@ std::string to_json(const Plan& plan) {
   if (plan.objective != Objective::latency) json["objective"] = to_string(plan.objective);
   json["partitions"] = Json::array();
   for (const auto& partition : plan.partitions) json["partitions"].push_back(to_json(partition));
-  // Older gateways and clients refuse a V-partition that lists the image (README.md, "Plan JSON").
+  // A V-partition never lists the image, or stored plans would change their IDs (README.md, "Plan
+  // JSON").
   if (network_decodes(plan) && !plan.partitions[0].outputs.empty() &&
       plan.partitions[0].outputs.back().name == kPictureTensor)
     json["partitions"][1]["inputs"][0] = json["partitions"][0]["outputs"].back();

@@ -90,7 +90,7 @@ Placement with_copies(const partition::Plan& plan, Placement placement,
                       const std::map<WorkerId, std::int64_t>& held) {
   if (placement.worker_of.size() != plan.partitions.size()) return placement;
   std::vector<CopySet> sets = copy_sets_of(plan, placement);
-  Holdings holdings(devices, held);
+  Holdings holdings(held);
   double total_work = 0;
   for (const CopySet& set : sets) {
     for (const WorkerId& worker : set.workers) holdings.add(set.part, worker);

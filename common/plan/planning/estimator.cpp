@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/cluster/protocol/compat.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/tuning.hpp"
@@ -24,13 +23,6 @@ double available_of(const Device& device, double gflops) {
   return std::clamp(gflops * device.model_speed / device.slowdown, 1e-6, 1e6);
 }
 
-Features features_of(const std::string& arithmetic) {
-  if (protocol::has_base_protocol_only(arithmetic)) return kNoFeatures;
-  // Regions belong to the release of scaled decoding. A group runs only parts of networks.
-  return {.regions =
-              !protocol::lacks_scaled_jpeg(arithmetic) && !arithmetic.starts_with("cluster ")};
-}
-
 double median_or(std::vector<double> values, double fallback) {
   std::ranges::sort(values);
   return values.empty() ? fallback : values[values.size() / 2];
@@ -47,7 +39,7 @@ Device device_of(const protocol::WorkerInfo& info, const protocol::Pace& pace,
           .gflops = pace.gflops * pace.cores,
           .machine = pace.machine,
           .part_of_machine = pace.machine_cores > 0 ? pace.cores / pace.machine_cores : 0,
-          .features = features_of(info.arithmetic),
+          .runs_regions = info.can(protocol::capability::kRegions),
           .slowdown = condition.slowdown,
           .sending_rate = static_cast<double>(condition.sending_rate),
           .arriving_rate = static_cast<double>(condition.arriving_rate),

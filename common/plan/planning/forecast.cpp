@@ -28,7 +28,7 @@ Forecast forecast_of(const partition::Plan& plan, const Placement& placement,
                      const std::vector<Device>& devices, const Link& link) {
   Forecast forecast{predict_latency_s(plan, placement, devices, link),
                     predict_interval_s(plan, placement, devices, link)};
-  Holdings held(devices);
+  Holdings held;
   std::map<std::string, WorkerId> made_by;  // who keeps what it has made: it is not sent there
   const partition::Plan tasks = partition::as_tasks(plan);
   for (const auto& part : tasks.partitions) {

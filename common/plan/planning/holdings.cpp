@@ -2,21 +2,14 @@
 
 namespace hyps::planning {
 
-Holdings::Holdings(const std::vector<Device>& devices, std::map<WorkerId, std::int64_t> besides)
-    : bytes_(std::move(besides)) {
-  for (const Device& device : devices) {
-    if (!device.features.shared_tiles) unshared_.insert(device.id);
-  }
-}
-
 std::int64_t Holdings::bytes(const WorkerId& worker) const {
   const auto found = bytes_.find(worker);
   return found == bytes_.end() ? 0 : found->second;
 }
 
 std::int64_t Holdings::more(const partition::Partition& part, const WorkerId& worker) const {
-  const bool has_weights = part.kind == partition::Kind::tile && !unshared_.contains(worker) &&
-                           tiles_.contains({worker, part.nodes.begin});
+  const bool has_weights =
+      part.kind == partition::Kind::tile && tiles_.contains({worker, part.nodes.begin});
   return part.memory_bytes() - (has_weights ? part.cost.weight_bytes : 0);
 }
 

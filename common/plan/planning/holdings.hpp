@@ -1,5 +1,5 @@
-// What devices hold of partitions, in bytes: the tiles of a group have their weights once on a
-// device that can share them.
+// What devices hold of partitions, in bytes: the tiles of a group have their weights once on each
+// device.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,7 @@ namespace hyps::planning {
 class Holdings {
  public:
   // `besides`: of other plans.
-  explicit Holdings(const std::vector<Device>& devices,
-                    std::map<WorkerId, std::int64_t> besides = {});
+  explicit Holdings(std::map<WorkerId, std::int64_t> besides = {}) : bytes_(std::move(besides)) {}
 
   // REQUIRES: all partitions are of one plan, and remove() only undoes add().
   void add(const partition::Partition& part, const WorkerId& worker);
@@ -33,7 +32,6 @@ class Holdings {
 
  private:
   using Group = std::pair<WorkerId, std::int64_t>;  // its first node
-  std::set<WorkerId> unshared_;                     // Workers without Features::shared_tiles.
   std::map<WorkerId, std::int64_t> bytes_;
   std::multiset<Group> tiles_;
 };

@@ -156,8 +156,7 @@ class Placer {
 
   // What p adds to what d holds: another tile of its group has its weights there already.
   [[nodiscard]] std::int64_t more(std::size_t d, std::size_t p) const {
-    const bool has_weights = parts_[p].kind == partition::Kind::tile &&
-                             devices_[d].features.shared_tiles && siblings(d, p) > 0;
+    const bool has_weights = parts_[p].kind == partition::Kind::tile && siblings(d, p) > 0;
     return parts_[p].memory_bytes() - (has_weights ? parts_[p].cost.weight_bytes : 0);
   }
 
@@ -326,7 +325,7 @@ Placement fused_if_possible(const partition::Plan& plan, const std::vector<Devic
   const double limit_s = predict_latency_s(plan, placement, devices, {}) *
                          (was_fused ? tuning::kWorthGathering : tuning::kWorthFusing);
   const Partition fused = partition::fuse(plan);
-  const Holdings others(devices, held);
+  const Holdings others(held);
   const auto network = kept.find(plan.partitions[1].name);
   std::tuple best(limit_s, std::int64_t{0}, WorkerId());
   for (const Device& device : devices) {

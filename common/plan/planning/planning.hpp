@@ -39,18 +39,7 @@ struct Hub {
   double disk_rate = 0;      // 0: unknown, or the model writes nothing.
   std::string machine = {};  // As in Device.
   double cores = 0;          // 0: unknown.
-  bool overlaps = true;      // It accepts plans whose tiles reuse overlaps.
 };
-
-// What a worker supports beyond the base protocol (common/cluster/protocol/compat.hpp).
-struct Features {
-  bool picture = true;       // Partitions with partition::kPictureTensor, and images in bands.
-  bool chaining = true;      // It starts a task on its own outputs without the hub.
-  bool shared_tiles = true;  // The tiles of a group share one copy of their weights.
-  bool regions = true;       // Plans with windows and crops.
-  bool operator==(const Features&) const = default;
-};
-inline constexpr Features kNoFeatures{false, false, false, false};
 
 struct Device {
   WorkerId id;
@@ -60,8 +49,8 @@ struct Device {
   double gflops = 0;           // measured speed; 0: not known yet
   std::string machine = {};    // who has the same shares its cores; empty: it has one to itself
   double part_of_machine = 0;  // of its cores, that this device may use
-  Features features = {};
-  bool quarantined = false;  // may hold replicas that do not count, and nothing else
+  bool runs_regions = true;    // A nested cluster runs no windows, crops or networks that decode.
+  bool quarantined = false;    // may hold replicas that do not count, and nothing else
   // Where it was profiled (common/plan/profile): [i] for the first i nodes. Empty: gflops tell.
   std::vector<Taken> taken = {};
   double model_speed = 1;  // of its speed, what it reaches with the model that is planned

@@ -19,11 +19,9 @@ using Shape = Policy::Shape;
 
 // A nested cluster cannot decode within a network, which is also why it has no regions. A fused
 // task needs nothing beyond its stages.
-Needs needs_of(const partition::Partition& part) {
-  if (protocol::is_fused(part.name)) return {};
+bool needs_regions(const partition::Partition& part) {
   const bool decodes = part.kind == Kind::vertical && partition::reads_picture(part);
-  return {.picture = partition::has_picture(part),
-          .regions = decodes || partition::uses_regions(part)};
+  return !protocol::is_fused(part.name) && (decodes || partition::uses_regions(part));
 }
 
 Admission admission_of(const partition::Plan& plan, Shape shape) {
@@ -38,12 +36,9 @@ Admission admission_of(const partition::Plan& plan, Shape shape) {
 
 }  // namespace
 
-bool Needs::are_met_by(const Device& device) const {
-  return (!picture || device.features.picture) && (!regions || device.features.regions);
-}
-
-std::vector<Device> Needs::restrict(std::vector<Device> devices) const {
-  for (Device& device : devices) device.safe_zone = device.safe_zone && are_met_by(device);
+std::vector<Device> Policy::restrict(std::vector<Device> devices) const {
+  for (Device& device : devices)
+    device.safe_zone = device.safe_zone && (device.runs_regions || !needs_regions);
   return devices;
 }
 
@@ -53,18 +48,14 @@ Policy policy_for(const partition::Plan& plan, const Deployment& deployment) {
   if (partition::has_regions(plan)) policy.shape = Shape::regions;
   policy.network_decodes = partition::network_decodes(plan);
   policy.steps = partition::step_replication(plan);
-  for (const partition::Partition& part : plan.partitions) {
-    const Needs needs = needs_of(part);
-    policy.needs = {policy.needs.picture || needs.picture, policy.needs.regions || needs.regions};
-  }
+  policy.needs_regions = std::ranges::any_of(plan.partitions, needs_regions);
 
   policy.is_for_stream = plan.objective == Objective::throughput;
   // An uncut network has the same plan for every objective, and no cuts that copies could upset.
   const bool wants_copies = policy.shape == Shape::uncut
                                 ? policy.is_for_stream || deployment.serves_stream
                                 : policy.is_for_stream && !deployment.has_manual_cuts;
-  policy.has_copies = wants_copies && !deployment.has_constraints &&
-                      (deployment.has_split_streams || !policy.steps.votes());
+  policy.has_copies = wants_copies && !deployment.has_constraints;
 
   const bool is_for_single_images = plan.objective == Objective::latency;
   policy.admission = admission_of(plan, policy.shape);
@@ -79,16 +70,14 @@ Policy policy_for(const partition::Plan& plan, const Deployment& deployment) {
 
 // A network that decodes would hide whether a difference is due to the decoder or to the layers.
 bool may_network_decode(const std::vector<Device>& devices, const Deployment& deployment) {
-  return deployment.has_split_streams && !deployment.compares_decoders &&
-         std::ranges::all_of(devices, [](const Device& device) {
-           return !device.safe_zone || Needs{.regions = true}.are_met_by(device);
-         });
+  return !deployment.compares_decoders && std::ranges::all_of(devices, [](const Device& device) {
+    return !device.safe_zone || device.runs_regions;
+  });
 }
 
 Obstacle obstacle_to(const partition::Partition& part, const Device& device) {
   if (part.safe_zone && !device.safe_zone) return Obstacle::zone;
-  const bool has_all_features = Needs{true, true}.are_met_by(device);
-  if (!has_all_features && !needs_of(part).are_met_by(device)) return Obstacle::release;
+  if (!device.runs_regions && needs_regions(part)) return Obstacle::nested;
   return part.memory_bytes() > device.memory_bytes ? Obstacle::memory : Obstacle::none;
 }
 

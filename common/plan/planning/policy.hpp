@@ -8,27 +8,14 @@
 
 namespace hyps::planning {
 
-// The default is an automatic plan in a cluster of this release.
+// The default is an automatic plan.
 struct Deployment {
   bool has_constraints = false;  // The user has tied partitions to workers.
   bool has_manual_cuts = false;
   bool serves_stream = false;
-  // Without `split-streams`, a hub lets every copy vote, and refuses a network that decodes.
-  bool has_split_streams = true;
   // Votes or spot checks compare results that may come from different decoders.
   bool compares_decoders = false;
-  // The user wants the mode `all`, or the hub knows no other meaning of `majority`.
-  bool asks_all_replicas = false;
-};
-
-// The features that a worker needs for a partition, or for the safe zone of a plan.
-struct Needs {
-  bool picture = false;
-  bool regions = false;
-
-  [[nodiscard]] bool are_met_by(const Device& device) const;
-  // Moves the devices that lack them out of the safe zone.
-  [[nodiscard]] std::vector<Device> restrict(std::vector<Device> devices) const;
+  bool asks_all_replicas = false;  // The user wants the mode `all`.
 };
 
 struct Policy {
@@ -40,7 +27,7 @@ struct Policy {
   bool network_decodes = false;
   bool has_copies = false;
   partition::Replication steps;  // The vote on ingest, joins and report.
-  Needs needs;
+  bool needs_regions = false;    // See Device::runs_regions.
 
   Admission admission = Admission::configured;
   bool is_for_stream = false;
@@ -50,6 +37,9 @@ struct Policy {
   bool follows_sources = false;  // A source's own worker holds all unsliced partitions.
   bool times_steps = false;      // The times of its tasks correct the next plan.
   bool keeps_image = false;      // A worker keeps a job's image from one task to the next.
+
+  // Moves the devices that cannot run the plan's safe partitions out of the safe zone.
+  [[nodiscard]] std::vector<Device> restrict(std::vector<Device> devices) const;
 };
 
 Policy policy_for(const partition::Plan& plan, const Deployment& deployment = {});
@@ -58,7 +48,7 @@ Policy policy_for(const partition::Plan& plan, const Deployment& deployment = {}
 bool may_network_decode(const std::vector<Device>& devices, const Deployment& deployment = {});
 
 // Why a device cannot run a partition, even if it holds no other.
-enum class Obstacle { none, zone, release, memory };
+enum class Obstacle { none, zone, nested, memory };
 Obstacle obstacle_to(const partition::Partition& part, const Device& device);
 // A quarantined device may still hold replicas, whose votes do not count.
 inline bool is_eligible(const partition::Partition& part, const Device& device) {

@@ -20,9 +20,8 @@ double seconds(const partition::Plan& plan, const std::vector<Device>& devices) 
 }  // namespace
 
 void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
-            partition::KnowBands known, partition::FootprintCache* cache) {
-  partition::add_bands(graph, plan, known, partition::kBytesOfMessage, cache);
-  if (!known.ingest || !known.hub) return;
+            partition::FootprintCache* cache) {
+  partition::add_bands(graph, plan, partition::kBytesOfMessage, cache);
   partition::let_report_join(plan);
   partition::Plan reading = plan;
   const bool is_stream = plan.objective == partition::Objective::throughput;
@@ -42,16 +41,16 @@ void elide_decoded_image(const cnn::Graph& graph, partition::Plan& plan,
 }
 
 void finish(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
-            partition::KnowBands known) {
+            bool may_decode) {
   for (auto& one : plan.partitions) one = partition::with_float_maps(graph, std::move(one));
   // Cutting a map into bands holds it twice, which must not leave a partition without a worker.
   partition::Plan refined = plan;
-  refine(graph, refined, devices, known);
+  refine(graph, refined, devices);
   const auto unplaced = [&](const partition::Plan& any) {
     return place(any, devices, {}, {}).unplaced.size();
   };
   if (unplaced(refined) <= unplaced(plan)) plan = std::move(refined);
-  if (known.ingest && known.decoding) elide_decoded_image(graph, plan, devices);
+  if (may_decode) elide_decoded_image(graph, plan, devices);
   partition::save_memory(graph, plan);
 }
 

@@ -12,14 +12,15 @@ namespace hyps::planning {
 // The plan may need partition::add_picture() then (partition::has_shortcuts). REQUIRES: it is of
 // this graph.
 void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
-            partition::KnowBands known = {}, partition::FootprintCache* cache = nullptr);
+            partition::FootprintCache* cache = nullptr);
 
 // Lets the first V-partition decode, if an image's file is smaller than the decoded image.
 void elide_decoded_image(const cnn::Graph& graph, partition::Plan& plan,
                          const std::vector<Device>& devices);
 
 // Turns any plan into the one that is deployed. The manager and `hyps plan` both call this.
+// Without `may_decode`, the image is always decoded by a task of its own.
 void finish(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
-            partition::KnowBands known = {});
+            bool may_decode = true);
 
 }  // namespace hyps::planning

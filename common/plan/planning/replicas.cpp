@@ -27,7 +27,7 @@ class Replicator {
       : plan_(plan),
         devices_(devices),
         placement_(std::move(placement)),
-        held_(devices, held),
+        held_(held),
         speeds_(speeds_of(devices)),
         is_stream_(plan.objective == partition::Objective::throughput) {
     for (const Device& device : devices) {
@@ -169,7 +169,7 @@ Placement with_reserves(const partition::Plan& plan, Placement placement,
 // Steps have no weights, and give way to a network when they are not running.
 std::set<PartitionName> reserves_on(const Device& device, std::span<const Partition> partitions,
                                     const WorkersByPartition& holders) {
-  Holdings held({device});
+  Holdings held;
   std::vector<const Partition*> extras;
   for (const Partition& part : partitions) {
     const auto found = holders.find(part.name);

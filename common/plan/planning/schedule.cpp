@@ -67,8 +67,7 @@ struct Wait {
 // Whether a worker goes on with it by itself: it has made all that it takes since it got an order.
 bool goes_on(const partition::Partition& part, const Device& device,
              const std::vector<const Sent*>& inputs) {
-  return device.features.chaining && !part.replication.votes() && !inputs.empty() &&
-         inputs.size() == part.inputs.size() &&
+  return !part.replication.votes() && !inputs.empty() && inputs.size() == part.inputs.size() &&
          std::all_of(inputs.begin(), inputs.end(), [&](const Sent* input) {
            return input->by == device.id && input->order == inputs.front()->order;
          });
@@ -163,7 +162,7 @@ std::vector<Slot> list_schedule(const partition::Plan& plan, const Placement& pl
   Sharing sharing(plan, placement, devices);
   std::map<std::string, Sent> sent;
   std::map<WorkerId, double> free_at;
-  Holdings held(devices);
+  Holdings held;
   for (const auto& part : plan.partitions) {
     const auto worker = placement.worker_of.find(part.name);
     if (worker != placement.worker_of.end()) held.add(part, worker->second);

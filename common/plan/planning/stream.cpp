@@ -62,7 +62,7 @@ void set_times(std::vector<SharedTask>& tasks, const std::vector<Device>& device
                const Link& link) {
   constexpr double kMinSeconds = 1e-12;
   // A device runs one task at a time, so only the largest activations count.
-  Holdings weights(devices);
+  Holdings weights;
   std::vector<std::int64_t> activations(devices.size());
   for (const auto& [part, holders] : tasks) {
     partition::Partition idle = part;

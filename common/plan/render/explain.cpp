@@ -139,7 +139,7 @@ std::vector<Share> shares_of(const partition::Plan& plan, const std::vector<Slot
                              const std::vector<Device>& devices,
                              const std::map<PartitionName, std::vector<WorkerId>>& copies) {
   std::map<WorkerId, Share> shares;
-  Holdings held(devices);
+  Holdings held;
   for (const Device& device : devices) shares[device.id].worker = device.id;
   for (std::size_t i = 0; i < slots.size(); ++i) {
     const Partition& part = plan.partitions[i];

@@ -43,7 +43,6 @@ class BmpDecoder final : public Decoder {
     const std::int64_t height = static_cast<std::int32_t>(field(kHeight, 4));
     size = {static_cast<std::int32_t>(field(kWidth, 4)), std::abs(height)};
     HYPS_CHECK(check_size(size));
-    is_recent_format = true;
     is_top_down_ = height < 0;
     stride_ = static_cast<std::size_t>((size.width * bits + 31) / 32 * 4);
     pixels_ = file.substr(pixels_at);

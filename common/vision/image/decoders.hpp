@@ -37,7 +37,6 @@ class Decoder {
   std::int64_t needed_rows = kMaxSide;  // read() may stop after this many.
   std::int64_t held_bytes = 0;          // while it reads, besides a few rows
   bool skips_quickly = false;           // A region costs much less than the whole image.
-  bool is_recent_format = false;        // Workers before 0.7.0 refuse it.
 };
 using OpenDecoder = Result<std::unique_ptr<Decoder>>;
 

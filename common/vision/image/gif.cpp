@@ -11,7 +11,7 @@ namespace {
 
 class GifDecoder final : public Decoder {
  public:
-  explicit GifDecoder(const Blob& bytes) : rest_(bytes.text()) { is_recent_format = true; }
+  explicit GifDecoder(const Blob& bytes) : rest_(bytes.text()) {}
   ~GifDecoder() override {
     if (gif_ != nullptr) DGifCloseFile(gif_, nullptr);
   }

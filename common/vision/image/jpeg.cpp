@@ -46,12 +46,8 @@ Decompressor* decompressor_of(j_common_ptr info) {
   std::longjmp(self->jump, 1);
 }
 
-// Some Samsung phones write zeros into the fields of a scan that only progressive JPEGs use.
-bool has_odd_scan_header(const jpeg_decompress_struct& info) {
-  return info.progressive_mode == FALSE &&
-         (info.Ss != 0 || info.Se != DCTSIZE2 - 1 || info.Ah != 0 || info.Al != 0);
-}
-
+// Some Samsung phones write zeros into the fields of a scan that only progressive JPEGs use, which
+// causes the last of these warnings.
 bool is_harmless(int warning) {
   return warning == JWRN_EXTRANEOUS_DATA || warning == JWRN_JFIF_MAJOR ||
          warning == JWRN_ADOBE_XFORM || warning == JWRN_TOO_MUCH_DATA ||
@@ -162,7 +158,6 @@ class JpegDecoder final : public Decoder {
     if (!read_header(jpeg_, bytes)) return false;
     size = {jpeg_.info.image_width, jpeg_.info.image_height};
     skips_quickly = jpeg_has_multiple_scans(&jpeg_.info) == FALSE;
-    is_recent_format = has_odd_scan_header(jpeg_.info);
     return true;
   }
   [[nodiscard]] Error why() const {

@@ -88,7 +88,7 @@ struct TiffSource {
 
 class TiffDecoder final : public Decoder {
  public:
-  explicit TiffDecoder(const Blob& bytes) : source_{bytes.text()} { is_recent_format = true; }
+  explicit TiffDecoder(const Blob& bytes) : source_{bytes.text()} {}
   ~TiffDecoder() override {
     TIFFRGBAImageEnd(&image_);
     if (tiff_ != nullptr) TIFFClose(tiff_);

@@ -329,10 +329,9 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
       references,
       plan_json,
       replication.replicas > 1 ? partition::to_json(replication) : std::string(),
-      options.cut.objective.empty() ? usual_objective : options.cut.objective};
-  const protocol::DeployWithOptions extended{
-      order, protocol::encode_options(model_options(options, model))};
-  HYPS_CHECK(client->request(extended));
+      options.cut.objective.empty() ? usual_objective : options.cut.objective,
+      model_options(options, model)};
+  HYPS_CHECK(client->request(order));
   remember_deployment(*client, name, given, references);
   if (options.no_wait) {
     fmt::print("{} is deployed; `hyps get models` tells when it is ready{}\n", name,

@@ -229,7 +229,7 @@ void Feed::run_recheck() {
   recheck_due_ = now + kRecheckResendPeriod;
   // If the frame cannot be cut, the request times out.
   if (auto submission = recheck_job(*request, job, camera_.recheck, camera_.name)) {
-    client_.submit_with_options(std::move(*submission));
+    client_.send(std::move(*submission));
   }
 }
 
@@ -364,10 +364,13 @@ void Feed::execute(const Sampler::Effects& effects) {
   if (const regions::Hints& hints = effects.submit->hints; hints != regions::Hints()) {
     jpeg = Blob::of(regions::with_hints(std::string(jpeg.text()), hints));
   }
-  client_.submit_with_options(
-      {.submit = {last_job_, model, camera_.name, "newest", {}, std::move(jpeg)},
-       .durable = false,
-       .discoverable = false});
+  client_.send({.job = last_job_,
+                .model = model,
+                .source = camera_.name,
+                .keep = "newest",
+                .picture = std::move(jpeg),
+                .durability = "none",
+                .discoverable = false});
 }
 
 }  // namespace hyps::gateway

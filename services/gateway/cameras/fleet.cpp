@@ -8,6 +8,7 @@
 #include "common/base/proc_file.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/protocol/version.hpp"
 #include "common/cluster/runtime/memory_limit.hpp"
 #include "common/cluster/runtime/process.hpp"
 
@@ -123,6 +124,7 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
     if (feed.admission() == Admission::refuse) memory["refused"].push_back(name);
   }
   Json heartbeat{{"id", options_.id},
+                 {"protocol", protocol::kProtocolVersion},
                  {"ffmpeg", video::find_ffmpeg().ok()},
                  {"hub", !machine.empty() && records.hub_machine == machine},
                  {"cameras", cameras},

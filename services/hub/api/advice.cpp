@@ -7,6 +7,7 @@
 
 #include "services/hub/api/status.hpp"
 #include "services/hub/verification/steps.hpp"
+#include "services/hub/workers/refused_peers.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -70,14 +71,14 @@ std::vector<std::string> advice_of(const State& s) {
                   [](const auto& model) { return model.second.state == ModelState::ready; })) {
     for (const auto& [id, worker] : s.workers) ++unused[why_unused(s, worker)];
   }
-  std::vector<std::string> advice;
+  std::vector<std::string> advice = refused_clients(s);
   for (const auto& [reason, count] : unused) {
     if (reason.empty()) continue;
     advice.push_back(fmt::format("{} worker{} unused: {}", count, count == 1 ? "" : "s", reason));
   }
   for (const auto& [name, model] : s.models) {
     if (const PlanState* plan = s.plans.find(model.plan))
-      std::ranges::move(unvoted_step_warnings(s, *plan), std::back_inserter(advice));
+      std::ranges::move(unvoted_step_warnings(*plan), std::back_inserter(advice));
   }
   for (const auto& [name, accelerator] : s.accelerators) {
     if (const std::string& text = accelerator.report.advice;

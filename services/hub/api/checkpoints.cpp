@@ -25,7 +25,7 @@ void with_record(const State& s, Io& io, const JobId& id, const Replier& reply,
 
 Checkpoints checkpoints_of(const State& s, const JobRecord& job) {
   Checkpoints all;
-  std::map<std::string, protocol::EventFacts> votes;  // The latest, by partition.
+  std::map<std::string, EventFacts> votes;  // The latest, by partition.
   for (const TimelineEvent& event : job.timeline) {
     if (event.event == EventKind::vote) votes[event.partition] = event.facts;
     for (const CheckpointNote& note : event.checkpoints) {

@@ -30,7 +30,7 @@ const char* loss_text(Loss loss) {
 }
 
 bool is_local(const State& s, const Worker& worker) {
-  return worker.pace && worker.pace->machine == s.config.machine;
+  return !worker.pace.machine.empty() && worker.pace.machine == s.config.machine;
 }
 
 }  // namespace

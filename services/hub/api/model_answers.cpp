@@ -124,6 +124,7 @@ reply::Model model_reply(const State& s, const protocol::ModelRecord& model) {
   out.windows = model.options.windows;
   out.then = model.options.then;
   if (!out.then.empty()) out.max_crops = model.options.max_crops;
+  out.waits_for = last.waits_for;
   out.fits_nowhere = fits_nowhere(last);
   if (&last != &model) out.replaces = model.plan.text;
   return out;

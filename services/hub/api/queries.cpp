@@ -68,8 +68,6 @@ reply::Overview overview_of(const Api& api) {
 json records_json(const Api& api, const std::string& known_revision) {
   json reply{{"home_assistant", sensor_settings(api.state.config)},
              {"home_assistant_births", api.home_assistant.births()},
-             {"capabilities", protocol::hub_capabilities().names},
-             {"patches", true},
              {"machine", api.state.config.machine},
              {"max_image_bytes", api.state.config.max_image_bytes},
              {"event_pictures", api.state.config.store_event_pictures}};

@@ -7,6 +7,7 @@
 
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/board.hpp"
+#include "common/cluster/protocol/version.hpp"
 #include "services/hub/api/advice.hpp"
 #include "services/hub/api/outage.hpp"
 #include "services/hub/files/rot.hpp"
@@ -14,6 +15,7 @@
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
 #include "services/hub/verification/spot_checker.hpp"
+#include "services/hub/workers/refused_peers.hpp"
 
 namespace hyps::hub {
 
@@ -209,6 +211,7 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
   const auto add_trouble = [&](const std::string& text) {
     trouble += (trouble.empty() ? "" : "; ") + text;
   };
+  for (const std::string& sentence : refused_services(s)) add_trouble(sentence);
   Texts missing;
   for (const bus::Role role : Services::kRoles) {
     if (!is_missing(s, role)) continue;
@@ -241,7 +244,6 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
       .release = HYPS_VERSION,
       .access = access_of(s.config.broker),
       .problem = problem + (problem.empty() || trouble.empty() ? "" : "; ") + trouble,
-      .capabilities = protocol::hub_capabilities().names,
       .advice = advice,
       .unix_ms = s.now.unix_ms,
       .disk_bytes_per_s = std::llround(s.io.disk_usage().sync_rate()),
@@ -257,6 +259,7 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
       .missing_services = missing};
   for (const auto& [code, count] : count_refusals(s))
     status.images_refused[enum_name(code)] = count;
+  status.protocol = protocol::kProtocolVersion;
   add_workers(s, status);
   add_models(s, status);
   add_gateways(health, status);

@@ -64,7 +64,7 @@ reply::Worker worker_reply(const State& s, const Worker& worker) {
                     .online = worker.online,
                     .draining = worker.draining,
                     .sources = Texts(worker.sources.begin(), worker.sources.end()),
-                    .capabilities = worker.capabilities.names,
+                    .capabilities = worker.info.capabilities,
                     .cores = worker.info.cores,
                     .memory_bytes = worker.info.memory_bytes,
                     .resident_bytes = worker.resident_bytes,
@@ -85,7 +85,7 @@ reply::Worker worker_reply(const State& s, const Worker& worker) {
   for (const auto& name : worker.loaded) {
     if (name.text.find('=') == std::string::npos) out.loaded.push_back(name.text);
   }
-  for (const auto& pace : model_paces_of(worker)) out.model_gflops[pace.model.text] = pace.gflops;
+  for (const auto& [model, gflops] : model_gflops_of(worker)) out.model_gflops[model.text] = gflops;
   if (!worker.assigned) return out;
   for (const auto& part : worker.assigned->partitions)
     out.assigned.push_back(part.plan.text + "/" + part.partition.text);

@@ -53,15 +53,6 @@ std::map<std::string, Digest> take_secure_digests(protocol::TaskDone& done) {
   return digests;
 }
 
-// Workers before 0.7.0 report a score that is not finite, which JSON shows as null.
-bool has_null_score(const nlohmann::json& result) {
-  const auto is_null = [](const nlohmann::json& one) {
-    return one.contains("score") && one["score"].is_null();
-  };
-  const auto top = result.find("top");
-  return top != result.end() && top->is_array() && std::any_of(top->begin(), top->end(), is_null);
-}
-
 std::vector<CheckpointNote> checkpoint_notes(const Task& task) {
   std::vector<CheckpointNote> notes;
   for (const protocol::TensorRef& ref : task.attempts().front().done->outputs) {
@@ -306,14 +297,6 @@ void Collector::store_outputs(Task& task, const Attempt& attempt) {
       return lifecycle_.fail(
           task.job(),
           {FailureCode::internal_error, key.partition.text + ": the result is not a JSON object"});
-    }
-    if (has_null_score(*result)) {
-      const protocol::TaskFailure failure{
-          key, attempt.epoch, FailureCode::not_finite,
-          "the scores are NaN or infinite; check the model's preprocessing"};
-      if (s_.ballots.contains(key))
-        return lifecycle_.fail(task.job(), final_failure(s_, attempt.worker, failure));
-      return on_task_failed(WorkerId(attempt.worker), failure);
     }
   }
   const Worker& worker = workers_.at(attempt.worker);

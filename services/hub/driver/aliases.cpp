@@ -63,26 +63,21 @@ void Aliases::reveal(protocol::Heartbeat& heartbeat) {
   for (auto& task : heartbeat.tasks) reveal(task);
   for (auto& loaded : heartbeat.loaded) reveal_in(loaded.text);
   reveal_in(heartbeat.problem);
+  heartbeat.fault.plan.text = name_of(heartbeat.fault.plan.text);
+  for (protocol::WorkerProblem& problem : heartbeat.problems) {
+    problem.plan.text = name_of(problem.plan.text);
+    reveal_in(problem.message);
+  }
 }
 
 void Aliases::reveal(protocol::Message& message) {
   if (auto* beat = std::get_if<protocol::Heartbeat>(&message)) {
     reveal(*beat);
-  } else if (auto* report = std::get_if<protocol::HealthReport>(&message)) {
-    reveal(report->heartbeat);
-    report->fault.plan.text = name_of(report->fault.plan.text);
-    for (protocol::WorkerProblem& problem : report->problems) {
-      problem.plan.text = name_of(problem.plan.text);
-      reveal_in(problem.message);
-    }
   } else if (auto* failure = std::get_if<protocol::TaskFailure>(&message)) {
     reveal(failure->task);
     reveal_in(failure->message);
   } else if (auto* done = std::get_if<protocol::TaskDone>(&message)) {
     reveal(done->task);
-  } else if (auto* failed = std::get_if<protocol::TaskFailed>(&message)) {
-    reveal(failed->task);
-    reveal_in(failed->message);
   } else if (auto* lacking = std::get_if<protocol::Lacking>(&message)) {
     reveal(lacking->task);
   }

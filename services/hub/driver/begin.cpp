@@ -32,6 +32,7 @@ void begin_models(State& s, Restored& restored) {
       if (record.plan.empty() || s.plans.contains(record.plan)) continue;
       record.plan = {};
       record.state = ModelState::waiting;
+      record.waits_for = protocol::ModelWait::plan;
       record.problem = "its plan was lost; waits for a manager to plan it";
     }
   }

@@ -2,7 +2,6 @@
 
 #include <cassert>
 
-#include "common/cluster/protocol/compat.hpp"
 #include "services/hub/api/cameras.hpp"
 #include "services/hub/api/model_answers.hpp"
 #include "services/hub/api/operators.hpp"
@@ -23,6 +22,7 @@
 #include "services/hub/verification/steps.hpp"
 #include "services/hub/workers/drain.hpp"
 #include "services/hub/workers/failing.hpp"
+#include "services/hub/workers/refused_peers.hpp"
 #include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
@@ -50,7 +50,7 @@ struct FromWorker {
   State& s = path.state;
   WorkerId id{peer.id};
   void operator()(const protocol::Hello& m) const {
-    path.membership.on_hello(id, protocol::upgraded(m));
+    path.membership.on_hello(id, m);
     path.accelerators.on_hello(id);
   }
   void operator()(const protocol::PutRecord& m) const {
@@ -59,18 +59,11 @@ struct FromWorker {
   }
   void operator()(const protocol::Pace& m) const { path.membership.on_pace(id, m); }
   void operator()(const protocol::Condition& m) const { on_condition(s, id, m); }
-  void operator()(const protocol::Sources& m) const {
-    if (s.workers.contains(id)) s.workers.set_sources(id, m.sources);
-  }
-  void operator()(const protocol::GoesOn&) const {}  // It only declares a capability.
-  void operator()(const protocol::Capabilities& m) const { path.membership.on_capabilities(id, m); }
-  void operator()(const protocol::Heartbeat& m) const { (*this)(protocol::upgraded(m)); }
-  void operator()(const protocol::HealthReport& m) const {
+  void operator()(const protocol::Heartbeat& m) const {
     path.membership.on_report(id, m);
     on_weight_fault(s, path.attempts, id, m);
   }
   void operator()(const protocol::TaskDone& m) const { path.collector.on_task_done(id, m); }
-  void operator()(const protocol::TaskFailed& m) const { (*this)(protocol::upgraded(m)); }
   void operator()(const protocol::TaskFailure& m) const { path.collector.on_task_failed(id, m); }
   void operator()(const protocol::Lacking& m) const { path.delivery.on_lacking(id, m); }
   void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
@@ -90,15 +83,11 @@ struct FromClient {
   const FromPeer& from;
   const Peer& peer = from.peer;
   State& s = path.state;
-  void operator()(const protocol::Deploy& m) const { (*this)(protocol::upgraded(m)); }
-  void operator()(const protocol::DeployWithOptions& m) const {
-    const auto options = protocol::decode_options(m.options);
-    if (!options.ok()) return s.io.refuse(peer, m.deploy.request, options.error());
-    on_deploy(s, m.deploy, *options,
-              [&state = s, to = peer, deploy = m.deploy](const Status& status) {
-                if (!status.ok()) return state.io.refuse(to, deploy.request, status.error());
-                state.io.confirm(to, deploy.request, model_text(state, deploy.model));
-              });
+  void operator()(const protocol::Deploy& m) const {
+    on_deploy(s, m, [&state = s, to = peer, deploy = m](const Status& status) {
+      if (!status.ok()) return state.io.refuse(to, deploy.request, status.error());
+      state.io.confirm(to, deploy.request, model_text(state, deploy.model));
+    });
   }
   void operator()(const protocol::Remove& m) const {
     path.accelerators.drop_samples(m.model);
@@ -202,15 +191,16 @@ struct Handle {
   }
   void operator()(const FromPeer& e) const {
     s.services.on_message(e.peer.role);
+    forget_refusal(s, e.peer);
     if (e.peer.role == Role::worker) {
       std::visit(FromWorker{path, e.peer}, e.message);
-      s.workers.learn_capabilities(WorkerId(e.peer.id), e.message);
     } else if (e.peer.role == Role::voter) {
       std::visit(FromVoter{path, e.peer}, e.message);
     } else {
       std::visit(FromClient{path, api, e}, e.message);
     }
   }
+  void operator()(const OtherProtocol& e) const { refuse_peer(s, e); }
   void operator()(const Beat& e) const { path.membership.on_beat(e); }
   void operator()(const TensorArrived& e) const {
     if (e.peer.role != Role::worker) return drop(s, e.peer);
@@ -355,6 +345,7 @@ void Core::tick() {
     check_invariants(s);
   }
   path_.membership.lose_silent_workers();
+  expire_refusals(s);
   update_failing_workers(s);
   s.jobs.mark_started_unsaved();
   path_.accelerators.tick();

@@ -20,7 +20,7 @@ namespace {
 // A client that follows the leader may have sent an accepted job again before it heard of the
 // change. It must not be told that the job is refused.
 constexpr Milliseconds kRefusalDelay{2000};
-// After this time, the leader counts as unable to read this broker, as one before 0.7.0 is.
+// After this time, the leader counts as unable to read this broker.
 constexpr Milliseconds kLeaderTimeout{15'000};
 
 class Follower {

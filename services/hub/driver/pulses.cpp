@@ -28,6 +28,9 @@ std::vector<Event> Pulses::take() {
     auto* heartbeat = message.ok() ? std::get_if<protocol::Heartbeat>(&*message) : nullptr;
     if (worker && heartbeat != nullptr) {
       events.emplace_back(Beat{*worker, std::move(*heartbeat), std::move(waiting.at)});
+    } else if (worker && !message.ok() && message.error().kind == ErrorKind::unsupported) {
+      events.emplace_back(
+          OtherProtocol{{bus::Role::worker, worker->text}, protocol::version_of(waiting.frame)});
     } else {
       events.emplace_back(FrameDropped{topic, "no heartbeat"});
     }

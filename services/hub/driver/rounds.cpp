@@ -5,7 +5,6 @@
 
 #include "common/cluster/messaging/parcel.hpp"
 #include "common/cluster/protocol/codec.hpp"
-#include "common/cluster/protocol/compat.hpp"
 #include "common/vision/image/shrink.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -244,17 +243,7 @@ struct Act {
     if (const auto* reply = std::get_if<protocol::Reply>(&e.message)) {
       return hub.outgoing_.add_reply(e.to, *reply);
     }
-    const auto* assignment = std::get_if<protocol::TaskAssignment>(&e.message);
-    if (assignment == nullptr || has(WorkerId(e.to.id), protocol::capability::kAssignments)) {
-      return hub.outgoing_.add_frame(e.to, protocol::encode(e.message), urgency_of(e));
-    }
-    for (const protocol::Message& message : protocol::downgraded(*assignment)) {
-      hub.outgoing_.add_frame(e.to, protocol::encode(message));
-    }
-  }
-  [[nodiscard]] bool has(const WorkerId& id, const char* capability) const {
-    const Worker* worker = hub.state().workers.find(id);
-    return worker != nullptr && worker->capabilities.has(capability);
+    hub.outgoing_.add_frame(e.to, protocol::encode(e.message), urgency_of(e));
   }
 
   // As this worker knows it.
@@ -268,10 +257,7 @@ struct Act {
                                                  const std::string& tensor) const {
     const Worker* worker = hub.state().workers.find(to);
     bus::Compressor::Way way{.task = task, .tensor = tensor, .peer = to.text};
-    if (worker != nullptr) {
-      way.further = static_cast<double>(worker->arriving_rate);
-      way.reads_palettes = worker->capabilities.has(protocol::capability::kPalettes);
-    }
+    if (worker != nullptr) way.further = static_cast<double>(worker->arriving_rate);
     auto encode =
         hub.ports_.encoder(way, [=, now = hub.ports_.now, mailbox = hub.mailbox_](bus::Sent sent) {
           mailbox->put(InputSent{to, task, tensor, sent.bytes, sent.wire_bytes, now().steady});

@@ -11,6 +11,7 @@
 #include "services/hub/api/cameras.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/metrics.hpp"
+#include "services/hub/storage/conversion.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -67,6 +68,7 @@ Result<std::unique_ptr<Shell>> Shell::make(Config config, std::unique_ptr<bus::B
                                            std::unique_ptr<bus::Pulse> pulse,
                                            std::shared_ptr<store::Store> store,
                                            std::vector<InvariantViolation> violations) {
+  HYPS_CHECK(convert_store(*store));
   HYPS_TRY(Restored restored, read_records(*store));
   restored.violations = std::move(violations);
   HYPS_TRY(std::string alias_key, alias_key_in(*store));
@@ -228,7 +230,7 @@ void Shell::look_for_others(const bus::PeerStatus& hub) {
   if (!other_hub_.empty()) return;
   const bool is_own = hub.peer.id == config_.id;
   if (is_seated_) {
-    // A standby of release 0.2.0 marks the serving hub offline when it is stopped.
+    // The last will of an earlier process of this hub may arrive late.
     if (is_own && !hub.online) host_.publish_status(bus::kOnline);
   } else if (hub.online && !is_own) {
     other_hub_ = hub.peer.id;

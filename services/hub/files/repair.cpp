@@ -12,7 +12,7 @@ constexpr Milliseconds kMaxRepairPause = std::chrono::hours(24);
 // Digests are not cryptographic, so a worker outside the safe zone could forge weights.
 bool is_trusted_source(const State& s, const Worker& worker) {
   return worker.online && worker.info.safe_zone && !s.workers.is_quarantined(worker.info.id) &&
-         worker.capabilities.has(protocol::capability::kReturnsFiles);
+         worker.info.can(protocol::capability::kReturnsFiles);
 }
 
 std::vector<protocol::FileRef> missing_model_files(const State& s) {

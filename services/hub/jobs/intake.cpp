@@ -9,7 +9,6 @@
 #include "common/base/units.hpp"
 #include "common/vision/image/identity.hpp"
 #include "common/vision/image/image.hpp"
-#include "common/vision/image/recent_formats.hpp"
 #include "services/hub/scheduler/objections.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -340,12 +339,6 @@ void Intake::accept(const UserInput& input, JobSummary described, const std::str
   if (models_.note_image(input.model, input.payload.size())) due_.snapshot = true;
   store_.add(std::move(record), input.payload,
              [this, id, then](const Status& status) { on_written(id, status, then); });
-  // The hub reads an image's header only during an upgrade.
-  if (Job* added = jobs_.find(id); added != nullptr &&
-                                   std::ranges::any_of(s_.workers.devices(), has_older_decoders) &&
-                                   !image::needs_recent_decoders(input.payload)) {
-    added->trust_older_decoders();
-  }
 }
 
 // The job starts before its sync, which hides the latency of the disk.

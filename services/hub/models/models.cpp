@@ -115,8 +115,8 @@ void update_demands(State& s) {
   }
 }
 
-void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& options,
-               const Io::OnStatus& done) {
+void on_deploy(State& s, protocol::Deploy deploy, const Io::OnStatus& done) {
+  const protocol::ModelOptions& options = deploy.options;
   if (const Status status = check_links(s, deploy.model, options, !deploy.replication.empty());
       !status)
     return done(status);
@@ -141,7 +141,8 @@ void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& 
   record.wanted_replication = deploy.replication;
   record.wanted_objective = deploy.objective;
   record.state = ModelState::waiting;
-  record.problem = protocol::kWaitsForPlan;
+  record.waits_for = protocol::ModelWait::plan;
+  record.problem = "waits for a manager to plan it";
   const Place place = place_of_next(s, record.name);
   s.models.begin_deployment();
   s.io.persist(batch_of(place, record), [&s, place, record, done](const Status& status) {
@@ -176,9 +177,9 @@ void follow_second_models(State& s) {
     const auto files = relinked_files(s, *record, *old);
     if (!files || *files == *old) continue;
     const protocol::Deploy again{
-        0, name, *files, {}, record->wanted_replication, record->wanted_objective};
+        0, name, *files, {}, record->wanted_replication, record->wanted_objective, record->options};
     s.io.log(Log::Level::info, "model.relinked", {{"model", name.text}});
-    return on_deploy(s, again, record->options, [](const Status&) {});
+    return on_deploy(s, again, [](const Status&) {});
   }
 }
 

@@ -10,7 +10,6 @@
 #include "services/hub/models/successors.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
-#include "services/hub/storage/stored_plan.hpp"
 
 namespace hyps::hub {
 
@@ -58,7 +57,8 @@ Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
 protocol::ModelRecord with_plan(protocol::ModelRecord model, const PlanId& plan) {
   if (std::exchange(model.plan, plan) == plan) return model;
   model.state = ModelState::waiting;
-  model.problem = protocol::kWaitsForWorkers;
+  model.waits_for = protocol::ModelWait::workers;
+  model.problem = "waits for workers";
   return model;
 }
 
@@ -97,7 +97,7 @@ void on_set_plan(State& s, Migration& migration, const Peer& manager,
     if (s.models.find(place, set.model) == nullptr) s.models.put(place, model);
   }
   store::Batch batch = batch_of(place, with_plan(model, plan->id));
-  batch.puts.emplace_back(plan_key(plan->id), encode_plan(to_record(*plan), plan->policy));
+  batch.puts.emplace_back(plan_key(plan->id), encode_model(to_record(*plan)));
   const auto shared = std::make_shared<PlanState>(std::move(plan).value());
   s.io.persist(std::move(batch), [&s, &migration, manager, place, shared,
                                   files = set.model_files](const Status& status) {
@@ -172,6 +172,8 @@ std::map<Place, protocol::ModelRecord> with_routes(const State& s, const PlanSta
     model.state = is_ready ? ModelState::ready : ModelState::waiting;
     model.problem = set.problem;
     if (set.problem.empty() && !is_routed) model.problem = "not every partition has a worker";
+    model.waits_for =
+        model.problem.empty() ? protocol::ModelWait::nothing : protocol::ModelWait::larger_workers;
   }
   return updated;
 }
@@ -210,7 +212,7 @@ void on_set_routes(State& s, Attempts& attempts, const Peer& manager,
   record.routes = set.routes;
   store::Batch batch;
   batch.sync = true;
-  batch.puts.emplace_back(plan_key(set.plan), encode_plan(record, plan->policy));
+  batch.puts.emplace_back(plan_key(set.plan), encode_model(record));
   const auto updated = with_routes(s, *plan, set);
   for (const auto& [place, model] : updated) append(batch, batch_of(place, model));
   s.io.persist(std::move(batch), [&s, &attempts, manager, set, updated](const Status& status) {
@@ -228,10 +230,12 @@ void on_model_failed(State& s, Migration& migration, const Peer& manager,
   const protocol::ModelRecord& model = *s.models.find(*place, failed.model);
   if (!model.plan.empty()) return;  // of a former deployment: it came late
   protocol::ModelRecord updated = model;
-  updated.state = failed.permanent ? ModelState::failed : ModelState::waiting;
+  const bool is_permanent = failed.waits_for == protocol::ModelWait::nothing;
+  updated.waits_for = failed.waits_for;
+  updated.state = is_permanent ? ModelState::failed : ModelState::waiting;
   updated.problem = failed.problem;
   if (updated.state == model.state && updated.problem == model.problem) return;
-  const bool is_over = failed.permanent && place == Place::successor;
+  const bool is_over = is_permanent && place == Place::successor;
   if (is_over) updated.files.clear();
   s.io.persist(batch_of(*place, updated),
                [&s, &migration, failed, place, is_over, updated](const Status& status) {
@@ -242,7 +246,8 @@ void on_model_failed(State& s, Migration& migration, const Peer& manager,
                  s.io.log(Log::Level::warn, "model.problem",
                           {{"model", failed.model.text}, {"problem", failed.problem}});
                  if (is_over) return collect_files(s, failed.model_files);
-                 if (failed.permanent) migration.fail_waiting(failed.model, failed.problem);
+                 if (updated.state == ModelState::failed)
+                   migration.fail_waiting(failed.model, failed.problem);
                });
 }
 

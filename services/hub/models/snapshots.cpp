@@ -6,7 +6,6 @@
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/storage/keys.hpp"
-#include "services/hub/workers/drain.hpp"
 #include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
@@ -40,15 +39,49 @@ std::vector<protocol::LatePartition> requests_for_workers(const State& s) {
   return requests;
 }
 
+// The workers whose sources have sent images lately, with the latency plans of those models.
+std::vector<protocol::SourceWorker> source_workers(const State& s) {
+  std::vector<protocol::SourceWorker> found;
+  for (const auto& [id, plan] : s.plans) {
+    if (!plan.policy.follows_sources) continue;
+    for (const auto& [worker, last] : s.models.usage(plan.model).source_workers) {
+      if (s.now.steady - last <= ModelCatalog::kSourceMemory) found.push_back({id, worker});
+    }
+  }
+  return found;
+}
+
+protocol::ModelReport report_of(const State& s, const protocol::ModelRecord& model) {
+  const auto& usage = s.models.usage(model.name);
+  protocol::ModelReport report{model.name, usage.demand.is_streaming(),
+                               static_cast<std::uint64_t>(usage.reported_image_bytes)};
+  for (const auto& [id, worker] : s.workers) {
+    const auto speeds = model_gflops_of(worker);
+    if (const double* gflops = lookup(speeds, model.name)) report.paces.push_back({id, *gflops});
+  }
+  if (const PlanState* plan = s.plans.find(model.plan))
+    report.costs = observed_costs(s.workers, *plan);
+  for (const auto& [key, failure] : s.health.avoided()) {
+    if (failure.model == model.name) report.avoided.push_back(key.first);
+  }
+  return report;
+}
+
 protocol::Snapshot snapshot_of(const State& s) {
   protocol::Snapshot snapshot;
   snapshot.version = s.managers.snapshot_version;
-  for (const auto& [id, worker] : s.workers) {
-    if (!abilities_of(worker).holds_partitions) continue;
-    snapshot.workers.push_back(
-        {worker.info, worker.online, worker.known, s.workers.is_quarantined(id)});
+  for (const Worker& worker : s.workers.devices()) {
+    const WorkerId& id = worker.info.id;
+    snapshot.workers.push_back({worker.info, worker.online, worker.known,
+                                s.workers.is_quarantined(id), worker.draining,
+                                s.refused.contains({bus::Role::worker, id.text}), worker.pace,
+                                worker.condition.value_or(protocol::Condition())});
   }
   snapshot.late = requests_for_workers(s);
+  snapshot.damaged = damaged_plans(s);
+  snapshot.source_workers = source_workers(s);
+  snapshot.hub = {static_cast<double>(s.config.link_mbit) * 125e3, s.io.disk_usage().sync_rate(),
+                  s.config.machine, s.config.cores};
   const auto add = [&](protocol::ModelRecord record) {
     if (const auto* plan = s.plans.find(record.plan); plan != nullptr) {
       const protocol::ModelRecord of_plan = to_record(*plan);
@@ -60,23 +93,11 @@ protocol::Snapshot snapshot_of(const State& s) {
   };
   for (const auto& [name, model] : s.models) {
     add(model);
+    snapshot.reports.push_back(report_of(s, model));
     const auto* successor = s.models.find(Place::successor, name);
     if (successor != nullptr && successor->state != ModelState::failed) add(*successor);
   }
   return snapshot;
-}
-
-protocol::HubReport report_of(const State& s, const protocol::Snapshot& snapshot) {
-  protocol::HubReport report{snapshot.version,
-                             protocol::hub_capabilities(),
-                             static_cast<double>(s.config.link_mbit) * 125e3,
-                             s.io.disk_usage().sync_rate(),
-                             {}};
-  for (const auto& model : snapshot.models) {
-    report.models.push_back({protocol::encode_options(model.options),
-                             s.models.usage(model.name).demand.is_streaming()});
-  }
-  return report;
 }
 
 bool is_needed(const State& s, const PlanState& plan) {
@@ -86,18 +107,6 @@ bool is_needed(const State& s, const PlanState& plan) {
   }
   return std::ranges::any_of(s.jobs.active(),
                              [&](const auto& item) { return item.second.plan() == &plan; });
-}
-
-protocol::Paces paces_of(const State& s) {
-  protocol::Paces paces;
-  for (const auto& [id, worker] : s.workers) {
-    if (worker.pace && abilities_of(worker).is_predictable)
-      paces.workers.push_back({id, *worker.pace});
-  }
-  // An empty ID stands for the hub itself.
-  if (s.config.cores > 0)
-    paces.workers.push_back({WorkerId(), {.cores = s.config.cores, .machine = s.config.machine}});
-  return paces;
 }
 
 void forget(State& s, const PlanId& id) {
@@ -123,29 +132,7 @@ void send_snapshots(State& s) {
                static_cast<std::uint64_t>(std::max<std::int64_t>(0, s.now.unix_ms)));
   if (s.managers.online.empty()) return;
   const protocol::Snapshot snapshot = snapshot_of(s);
-  // Frames cannot gain fields, so later additions precede the snapshot as messages of their own.
-  std::vector<protocol::Message> messages{protocol::Damaged{damaged_plans(s)},
-                                          paces_of(s),
-                                          conditions_of(s),
-                                          draining(s),
-                                          source_workers(s),
-                                          picture_sizes(s),
-                                          model_paces(s.workers)};
-  for (const auto& [name, model] : s.models) {
-    const PlanState* plan = s.plans.find(model.plan);
-    if (plan == nullptr) continue;
-    protocol::ObservedCosts costs = observed_costs(s.workers, *plan);
-    if (!costs.steps.empty()) messages.emplace_back(std::move(costs));
-  }
-  protocol::AvoidedWorkers avoided;
-  for (const auto& [key, failure] : s.health.avoided())
-    avoided.workers.push_back({failure.model, key.first});
-  if (!avoided.workers.empty()) messages.emplace_back(std::move(avoided));
-  messages.emplace_back(report_of(s, snapshot));
-  messages.emplace_back(snapshot);
-  for (const auto& id : s.managers.online) {
-    for (const auto& message : messages) s.io.send({bus::Role::manager, id}, message);
-  }
+  for (const auto& id : s.managers.online) s.io.send({bus::Role::manager, id}, snapshot);
 }
 
 void collect_plans(State& s) {
@@ -165,25 +152,5 @@ void on_manager_hello(State& s, const Peer& manager) {
 }
 
 void on_manager_offline(State& s, const Peer& manager) { s.managers.online.erase(manager.id); }
-
-protocol::SourceWorkers source_workers(const State& s) {
-  protocol::SourceWorkers told;
-  for (const auto& [id, plan] : s.plans) {
-    if (!plan.policy.follows_sources) continue;
-    for (const auto& [worker, last] : s.models.usage(plan.model).source_workers) {
-      if (s.now.steady - last <= ModelCatalog::kSourceMemory) told.workers.push_back({id, worker});
-    }
-  }
-  return told;
-}
-
-protocol::PictureSizes picture_sizes(const State& s) {
-  protocol::PictureSizes sizes;
-  for (const auto& [name, model] : s.models) {
-    const auto bytes = static_cast<std::uint64_t>(s.models.usage(name).reported_image_bytes);
-    if (bytes > 0) sizes.models.push_back({name, bytes});
-  }
-  return sizes;
-}
 
 }  // namespace hyps::hub

@@ -13,9 +13,4 @@ void collect_plans(State& s);
 void on_manager_hello(State& s, const Peer& manager);
 void on_manager_offline(State& s, const Peer& manager);
 
-// Workers whose sources have sent images lately, with the latency plans of those models.
-protocol::SourceWorkers source_workers(const State& s);
-// The size of each model's images. Over a slow link, it decides where they are decoded.
-protocol::PictureSizes picture_sizes(const State& s);
-
 }  // namespace hyps::hub

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/cluster/protocol/legacy_texts.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -41,6 +40,7 @@ bool may_succeed(State& s, const protocol::ModelRecord& successor) {
 // First in the store, then here.
 void succeed(State& s, Migration& migration, protocol::ModelRecord next) {
   next.state = ModelState::ready;
+  next.waits_for = protocol::ModelWait::nothing;
   store::Batch batch = batch_of(Place::model, next);
   batch.deletes.push_back(successor_key(next.name));
   s.io.persist(std::move(batch), [&s, &migration, next](const Status& status) {
@@ -93,10 +93,8 @@ const protocol::ModelRecord& last_deployed(const State& s, const protocol::Model
 }
 
 bool fits_nowhere(const protocol::ModelRecord& model) {
-  if (model.state != ModelState::waiting) return false;
-  using enum protocol::ModelWait;
-  const protocol::ModelWait wait = protocol::model_wait_in(model.problem);
-  return model.plan.empty() ? wait == larger_workers : wait != nothing && wait != workers;
+  return model.state == ModelState::waiting &&
+         model.waits_for == protocol::ModelWait::larger_workers;
 }
 
 void promote_successors(State& s, Migration& migration) {

@@ -28,10 +28,8 @@ bool is_tile_on(const Task& task, const Worker& worker) {
 bool may_keep(const State& s, const Task& task, const cnn::Value& output, const Worker& worker,
               const std::vector<AssignedTask>& assignment) {
   const auto bytes = static_cast<std::uint64_t>(output.bytes());
-  if (!keeps_output(s, worker, bytes) || bytes > worker.info.memory_bytes / kKeptShare)
-    return false;
-  const bool is_band = !is_small(output) && is_tile_on(task, worker) &&
-                       worker.capabilities.has(protocol::capability::kResidentOutputs);
+  if (!keeps_output(s, bytes) || bytes > worker.info.memory_bytes / kKeptShare) return false;
+  const bool is_band = !is_small(output) && is_tile_on(task, worker);
   const auto is_from_task = [&](const cnn::Value& input) {
     return has_tensor(task.partition().outputs, input.name);
   };
@@ -40,8 +38,7 @@ bool may_keep(const State& s, const Task& task, const cnn::Value& output, const 
     if (!has_tensor(reader.partition().inputs, output.name)) continue;
     // A chained step takes the output immediately only if it waits for no other step. The inputs
     // of `report` are the network's outputs, which clients may fetch.
-    const bool follows = worker.capabilities.has(protocol::capability::kAssignments) &&
-                         std::ranges::count(assignment, reader.index(), &AssignedTask::index) > 0 &&
+    const bool follows = std::ranges::count(assignment, reader.index(), &AssignedTask::index) > 0 &&
                          std::ranges::all_of(reader.partition().inputs, is_from_task) &&
                          reader.partition().kind != partition::Kind::report &&
                          runs_only_on(reader, worker);
@@ -102,7 +99,7 @@ bool can_fuse(const State& s, const PlanState& plan, bool may_use_accelerators) 
   if (may_use_accelerators && std::ranges::any_of(plan.accelerator_routes, serves)) return true;
   if (!suits_cpus) return false;
   const auto& network = plan.plan.partitions[1];
-  // Fusion idles the workers that cannot take part, such as those of an earlier release.
+  // Fusion idles the workers that cannot take part, such as nested clusters.
   int capable = 0;
   int others = 0;
   for (const protocol::Route& route : plan.routes_of(network.name)) {
@@ -122,9 +119,7 @@ std::vector<AssignedTask> plan_assignment(const State& s, const Task& first,
   const Job& job = first.job();
   if (job.is_fused() || first.is_replicated()) return assignment;
   const Worker& worker = s.workers.at(route.worker);
-  if (worker.capabilities.has(protocol::capability::kChaining) && s.suspects.empty()) {
-    add_followers(s, first, worker, assignment);
-  }
+  if (s.suspects.empty()) add_followers(s, first, worker, assignment);
   const bool keeps = !job.is_durable() && !is_internal(job.summary()) && !job.has_restarted();
   bool returns_large = false;
   for (AssignedTask& step : assignment) {

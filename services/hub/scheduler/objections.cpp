@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "common/cluster/protocol/steps.hpp"
 #include "services/hub/scheduler/capacity.hpp"
 
 namespace hyps::hub {
@@ -17,8 +16,8 @@ const char* to_string(Objection objection) {
       return "has not received its assignment yet";
     case Objection::zone:
       return "is outside the safe zone";
-    case Objection::release:
-      return "runs an earlier release, which cannot compute it";
+    case Objection::nested:
+      return "is a nested cluster, which cannot compute it";
     case Objection::memory:
       return "has too little memory for it";
     case Objection::lacks_files:
@@ -76,12 +75,7 @@ bool is_avoided(const Task& task, const Worker& worker) {
 }
 
 bool may_decode(const Job::Detour& detour, const Worker& worker) {
-  return (detour.memory_bytes == 0 || worker.info.memory_bytes > detour.memory_bytes) &&
-         !(detour.avoids_older_decoders && has_older_decoders(worker));
-}
-
-bool has_older_decoders(const Worker& worker) {
-  return worker.info.safe_zone && !protocol::has_exact_steps(worker.info.arithmetic);
+  return detour.memory_bytes == 0 || worker.info.memory_bytes > detour.memory_bytes;
 }
 
 Objection objection_to_partition(const State& s, const PlanState& plan,
@@ -96,7 +90,7 @@ Objection objection_to_partition(const State& s, const PlanState& plan,
     return accelerator != nullptr && accelerator->is_serving() ? Objection::none
                                                                : Objection::set_aside;
   }
-  if (obstacle == planning::Obstacle::release) return Objection::release;
+  if (obstacle == planning::Obstacle::nested) return Objection::nested;
   if (obstacle == planning::Obstacle::memory) return Objection::memory;
   if (lacks_bundle(*worker, plan, partition.name)) return Objection::lacks_files;
   if (as == As::alone && s.workers.is_quarantined(id)) return Objection::quarantined;

@@ -15,7 +15,7 @@ enum class Objection : std::uint8_t {
   offline,
   unassigned,  // it has not been told its work yet
   zone,
-  release,  // It lacks a capability.
+  nested,  // It is a nested cluster, and lacks a capability.
   memory,
   lacks_files,
   quarantined,
@@ -40,8 +40,6 @@ enum class As : std::uint8_t { alone, replica };
 bool is_avoided(const Task& task, const Worker& worker);
 // Whether the worker might decode an image that others have rejected.
 bool may_decode(const Job::Detour& detour, const Worker& worker);
-// Whether the worker sees images, and runs a release that reads fewer kinds of them.
-bool has_older_decoders(const Worker& worker);
 
 // The gravest objection.
 Objection objection_to_partition(const State& s, const PlanState& plan,

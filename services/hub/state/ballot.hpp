@@ -22,7 +22,6 @@ struct Ballot {
   std::uint64_t answered = 0;  // the last number a verdict was about
   Milliseconds shown{0};       // to a voter, the last time
   std::size_t outputs = 0;     // of the partition
-  double scale = 0;            // The largest value shown, which sets protocol::Ballot::atol.
   std::vector<protocol::TensorRef> inputs;
   std::map<WorkerId, Attempt> copies;
   std::ptrdiff_t wanted = 0;  // Further replicas join while fewer than this many are active.

@@ -11,6 +11,7 @@
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/version.hpp"
 #include "common/cluster/transport/bus.hpp"
 
 namespace hyps::hub {
@@ -98,8 +99,12 @@ void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Mi
   try {
     const nlohmann::json heartbeat = parse_json(payload);
     if (std::string id = heartbeat.value("id", ""); is_valid_name(id)) gateway.id = std::move(id);
-    const nlohmann::json health = heartbeat.value("health", nlohmann::json());
-    if (health.is_null()) return;
+    const int version = heartbeat.value("protocol", protocol::kFirstProtocolVersion);
+    if (version != protocol::kProtocolVersion) {
+      gateway.problem = protocol::mismatch("its machine", version, protocol::kProtocolVersion);
+      return;
+    }
+    const nlohmann::json& health = heartbeat.at("health");
     gateway.has_api = health.at("api");
     gateway.problem = problem_in(health, 600);
     if (const auto zmq = health.find("zmq"); zmq != health.end()) {
@@ -111,9 +116,8 @@ void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Mi
       if (!cameras_.contains(name)) continue;
       cameras_[name] = {{state, problem_in(report), rechecks_in(report)}, now};
     }
-    gateway.reports_cameras = true;
   } catch (const nlohmann::json::exception&) {
-    gateway.problem = "its heartbeat is malformed; check its version";
+    gateway.problem = "its heartbeat is malformed";
   }
 }
 
@@ -134,13 +138,11 @@ bool GatewayTable::update(const std::set<std::string>& cameras, Milliseconds now
 
   Health health;
   bool has_reader = false;
-  bool has_earlier_release = false;
   for (auto& [name, heard] : gateways_) {
     Gateway& gateway = heard.report;
     gateway.is_online = gateway.is_online && !is_old(heard.at);
     if (!gateway.is_online) gateway.problem.clear();
     has_reader = has_reader || gateway.is_online;
-    has_earlier_release = has_earlier_release || (gateway.is_online && !gateway.reports_cameras);
     health.gateways[name] = gateway;
   }
   const bool has_settled = has_heard_ || is_old(listening_since_);
@@ -148,9 +150,7 @@ bool GatewayTable::update(const std::set<std::string>& cameras, Milliseconds now
     const auto& [report, at] = cameras_.try_emplace(name, Heard<Camera>{{}, now}).first->second;
     Camera& camera = health.cameras[name] = report;
     if (!is_old(at) && (has_reader || !has_settled)) continue;
-    camera = has_earlier_release ? Camera{protocol::CameraState::unknown}
-                                 : Camera{protocol::CameraState::failed,
-                                          "no gateway is reading; check that hyps-gateway runs"};
+    camera = {protocol::CameraState::failed, "no gateway is reading; check that hyps-gateway runs"};
   }
   health.problem = summary_of(health, has_settled);
   return std::exchange(health_, health) != health;

@@ -24,8 +24,7 @@ class GatewayTable {
   };
   struct Gateway {
     bool is_online = true;
-    bool has_api = true;  // It serves HTTP or ZeroMQ.
-    bool reports_cameras = false;
+    bool has_api = true;       // It serves HTTP or ZeroMQ.
     std::string problem = {};  // Of its API.
     std::optional<reply::ZmqCounts> zmq = {};
     std::string id = {};  // For `--on`. In a secured cluster, its name is that of its certificate.

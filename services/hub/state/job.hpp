@@ -14,7 +14,7 @@
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/cluster/protocol/legacy_texts.hpp"
+#include "common/cluster/protocol/states.hpp"
 #include "common/cluster/protocol/worker.hpp"
 #include "services/hub/state/plan_table.hpp"
 #include "services/hub/state/spot_check.hpp"
@@ -36,6 +36,14 @@ struct CheckpointNote {
   Digest digest;
 };
 
+// The workers that a vote or a start concerns.
+struct EventFacts {
+  std::vector<std::string> agree;
+  std::vector<std::string> differ;
+  std::string taken_from;
+  bool operator==(const EventFacts&) const = default;
+};
+
 // One step in the life of a job (API.md, "Event").
 struct TimelineEvent {
   std::uint64_t n = 0;
@@ -52,7 +60,7 @@ struct TimelineEvent {
   std::optional<std::int64_t> sent_at = {};
   std::optional<std::int64_t> computed_at = {};
   std::vector<CheckpointNote> checkpoints = {};
-  protocol::EventFacts facts = {};  // The detail says the same in words.
+  EventFacts facts = {};  // The detail says the same in words.
 };
 
 // The pictures of one source for one model.
@@ -156,7 +164,6 @@ class Job {
     std::uint64_t memory_bytes = 0;  // Only a worker with more than this may decode the image.
     std::map<PartitionName, WorkerId> avoided = {};
     bool has_overflowed = false;
-    bool avoids_older_decoders = false;  // Only a worker of this release may decode the image.
     std::optional<Milliseconds> blocked_since = {};
   };
   using Routes = std::map<PartitionName, std::vector<protocol::Route>>;
@@ -199,9 +206,6 @@ class Job {
   [[nodiscard]] bool may_use_accelerators() const {
     return !needs_cpu_ && !summary().keeps_outputs;
   }
-  // Whether workers of earlier releases read such an image as well as this one's. It is false if
-  // that is unknown.
-  [[nodiscard]] bool suits_older_decoders() const { return suits_older_decoders_; }
   [[nodiscard]] const Detour* detour() const { return detour_.get(); }
   // The routes that replace the plan's for this partition, or null.
   [[nodiscard]] const std::vector<protocol::Route>* pinned(const PartitionName& task) const {
@@ -236,7 +240,6 @@ class Job {
   void mark_recomputed() { has_recomputed_ = true; }
   // An accelerator has failed at it. Only a CPU can tell whether the image is at fault.
   void avoid_accelerators() { needs_cpu_ = true; }
-  void trust_older_decoders() { suits_older_decoders_ = true; }
   Detour& take_detour() { return *(detour_ ? detour_ : detour_ = std::make_unique<Detour>()); }
   void pin(Routes routes) { pinned_ = std::move(routes); }  // Until the job starts again.
   std::optional<Hold> set_hold(std::optional<Hold> hold) {
@@ -273,7 +276,6 @@ class Job {
   bool has_restarted_ = false;
   bool has_recomputed_ = false;
   bool needs_cpu_ = false;
-  bool suits_older_decoders_ = false;
   bool has_unsaved_start_ = false;
   std::map<PartitionName, std::vector<Maker>> interrupted_;
   std::set<std::uint64_t> pending_events_;

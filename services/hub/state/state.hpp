@@ -85,6 +85,12 @@ struct TestedPartitions {
   Job::Routes routes;
 };
 
+// A peer that speaks another version of the protocol.
+struct RefusedPeer {
+  int version = 0;
+  Milliseconds heard_at{0};
+};
+
 struct State {
   State(Config configuration, std::uint64_t seed)
       : config(std::move(configuration)), random(seed) {}
@@ -132,6 +138,7 @@ struct State {
   std::map<WorkerId, TestedPartitions> probations;  // verification/probation
   SpotChecks spot_checks;                           // verification/spot_checker
   std::map<WorkerId, Accelerator> accelerators;     // workers/accelerators
+  std::map<Peer, RefusedPeer> refused;              // workers/refused_peers
   Managers managers;                                // models/snapshots
   bus::Announcement control;                        // driver/core
   SessionChanged session;                           // driver/core

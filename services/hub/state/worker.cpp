@@ -24,8 +24,8 @@ planning::Obstacle obstacle_to(const Worker& worker, const partition::Partition&
   if (obstacle == zone) return zone;
   if (!abilities_of(worker).holds_partitions) return none;
   const bool lacks_fusion =
-      !worker.capabilities.has(protocol::capability::kFusion) && protocol::is_fused(partition.name);
-  return lacks_fusion ? release : obstacle;
+      !worker.info.can(protocol::capability::kFusion) && protocol::is_fused(partition.name);
+  return lacks_fusion ? nested : obstacle;
 }
 
 bool has_loaded(const Worker& worker, const PlanId& plan, const PartitionName& partition) {

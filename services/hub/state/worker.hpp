@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "common/cluster/messaging/stream_rate.hpp"
-#include "common/cluster/protocol/capabilities.hpp"
 #include "common/cluster/protocol/worker.hpp"
 #include "common/plan/planning/estimator.hpp"
 #include "services/hub/state/credits.hpp"
@@ -30,14 +29,13 @@ struct Worker {
   std::uint64_t replaced = 0;                    // the incarnation before
   std::optional<Milliseconds> twin_heard;        // when that one was heard all the same
   std::uint64_t arriving_rate = 0;               // bytes/s that its link brings; 0: not known
-  std::optional<protocol::Pace> pace;            // workers of earlier releases tell none
+  protocol::Pace pace;
   std::map<ModelName, planning::ModelSpeed> model_speeds;
   bus::StreamRate sending;                       // of its link
   std::optional<protocol::Condition> condition;  // workers/telemetry.hpp
   planning::Device device;                       // Estimated from info, pace and condition.
-  protocol::Capabilities capabilities;
-  bool draining = false;             // until its process starts anew (drain.hpp)
-  std::set<std::string> sources;     // that are its own
+  bool draining = false;                         // until its process starts anew (drain.hpp)
+  std::set<std::string> sources;                 // that are its own
   Credits credits;                   // taken by tasks that are dispatched, voting or storing
   std::set<protocol::TaskKey> late;  // votes it owes that can no longer matter
   std::optional<protocol::TaskKey> straggles_with;  // given to another too; it may still have it

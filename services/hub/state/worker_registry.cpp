@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include "common/cluster/protocol/compat.hpp"
-
 namespace hyps::hub {
 
 namespace {
@@ -18,13 +16,11 @@ void forget_process(Worker& worker) {
   worker.loaded.clear();
   worker.draining = false;
   worker.straggles_with.reset();
-  worker.sources.clear();
-  worker.pace.reset();
   if (worker.condition) worker.condition->slowdown = 1;
 }
 
 void estimate(Worker& worker) {
-  worker.device = planning::device_of(worker.info, worker.pace.value_or(protocol::Pace()),
+  worker.device = planning::device_of(worker.info, worker.pace,
                                       worker.condition.value_or(protocol::Condition()));
 }
 
@@ -43,12 +39,10 @@ const Worker& WorkerRegistry::set_online(const protocol::WorkerInfo& info, Milli
     }
     forget_process(worker);
   }
-  if (std::exchange(worker.info, info) != info) worker.capabilities = {};
+  worker.info = info;
   worker.online = worker.known = true;
   worker.detector.begin(now);
   estimate(worker);
-  // The worker gets its partitions now. Its Capabilities arrive later, and may be lost.
-  if (worker.device.features.regions) worker.capabilities.add(protocol::capability::kRegions);
   return worker;
 }
 
@@ -60,11 +54,6 @@ void WorkerRegistry::set_offline(const WorkerId& id) {
   worker.loaded.clear();
   worker.resident_bytes = 0;
   worker.straggles_with.reset();
-}
-
-void WorkerRegistry::learn_capabilities(const WorkerId& id, const protocol::Message& message) {
-  if (Worker* worker = lookup(rows_, id))
-    protocol::learn_capabilities(message, worker->capabilities);
 }
 
 void WorkerRegistry::take_heartbeat(const WorkerId& id, const protocol::Heartbeat& heartbeat,
@@ -163,15 +152,15 @@ void WorkerRegistry::set_condition(const WorkerId& id, const protocol::Condition
 }
 
 double WorkerRegistry::spare_cores(const Worker& worker, bool only_busy) const {
-  if (!worker.pace || worker.pace->machine.empty() || worker.pace->machine_cores == 0) {
+  if (worker.pace.machine.empty() || worker.pace.machine_cores == 0) {
     return std::numeric_limits<double>::infinity();
   }
   double used = 0;
   for (const auto& [id, other] : rows_) {
-    if (!other.online || !other.pace || (only_busy && other.credits.empty())) continue;
-    if (other.pace->machine == worker.pace->machine) used += other.pace->cores;
+    if (!other.online || (only_busy && other.credits.empty())) continue;
+    if (other.pace.machine == worker.pace.machine) used += other.pace.cores;
   }
-  return worker.pace->machine_cores - used;
+  return worker.pace.machine_cores - used;
 }
 
 void WorkerRegistry::set_sources(const WorkerId& id, const std::vector<std::string>& sources) {

@@ -35,7 +35,6 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
     rows_.at(id).assigned = std::move(work);
   }
   // Accepts any message of any sender.
-  void learn_capabilities(const WorkerId& id, const protocol::Message& message);
 
   // Failure detection.
   void take_heartbeat(const WorkerId& id, const protocol::Heartbeat& heartbeat, Milliseconds now);

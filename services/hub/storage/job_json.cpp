@@ -19,8 +19,13 @@ void add_event(JsonText& out, const TimelineEvent& event) {
   out.open('[').add(event.n).add(event.unix_ms).add(event.ms).add(enum_name(event.event));
   out.add(event.partition).add(event.worker).add(event.compute_ms).add(event.load_ms);
   out.add(event.detail);
-  if (event.computed_at || !event.checkpoints.empty())
+  const bool has_facts = event.facts != EventFacts();
+  if (event.computed_at || !event.checkpoints.empty() || has_facts)
     out.add(event.sent_at).add(event.computed_at);
+  if (has_facts) {
+    const auto& [agree, differ, taken_from] = event.facts;
+    out.raw(dump({{"agree", agree}, {"differ", differ}, {"taken_from", taken_from}}));
+  }
   for (const auto& [value, digest] : event.checkpoints) {
     out.open('[').add(value.name).add(static_cast<int>(value.type)).open('[');
     for (const std::int64_t extent : value.shape) out.add(extent);
@@ -46,12 +51,15 @@ TimelineEvent timeline_event(const json& in) {
   event.compute_ms = number_or_nothing(in.at(6));
   event.load_ms = number_or_nothing(in.at(7));
   event.detail = in.at(8).get<std::string>();
-  event.facts = protocol::event_facts_in(event.event, event.detail);
   if (in.size() < 11) return event;
   event.sent_at = number_or_nothing<std::int64_t>(in.at(9));
   event.computed_at = number_or_nothing<std::int64_t>(in.at(10));
   for (std::size_t i = 11; i < in.size(); ++i) {
     const json& note = in[i];
+    if (note.is_object()) {
+      event.facts = {note.at("agree"), note.at("differ"), note.at("taken_from")};
+      continue;
+    }
     const auto type = std::min(note.at(1).get<cnn::DType>(), cnn::DType::i8);
     const cnn::Value value{note.at(0).get<std::string>(), type, note.at(2).get<cnn::Shape>()};
     const auto digest = Digest::from_hex(note.at(3).get<std::string>());
@@ -93,8 +101,6 @@ JobRecord job_from_json(const json& in) {
   summary.image = Digest::from_hex(in.at("image").get<std::string>()).value_or(Digest{});
   summary.error = in.at("error").get<std::string>();
   summary.error_code = in.value("error_code", FailureCode::none);
-  if (summary.error_code == FailureCode::none)
-    summary.error_code = protocol::failure_code_in(public_state(summary.state), summary.error);
   if (in.contains("known_image")) {
     summary.known_image = in.at("known_image").get<std::size_t>();
     summary.purpose = Purpose::spot_check;

@@ -198,7 +198,7 @@ void JobStore::add_to_table(const Task& task, const Outputs& outputs) {
       tensor.location = data ? Tensor::Location::memory : Tensor::Location::worker;
       tensor.data = data.value_or(Blob());
     }
-    if (worker != nullptr && keeps_output(s_, *worker, ref.bytes)) tensor.holder = task.maker();
+    if (worker != nullptr && keeps_output(s_, ref.bytes)) tensor.holder = task.maker();
     tensors_.put(task.key().job, tensor);
   }
 }

@@ -72,10 +72,9 @@ class JobStore : Rules {
   std::map<JobId, std::set<std::string>> deleted_;  // With the outcomes of closing jobs.
 };
 
-// Whether the worker keeps an output of this size after Forget, for the job's next tasks.
-inline bool keeps_output(const State& s, const Worker& worker, std::uint64_t bytes) {
-  return bytes > static_cast<std::uint64_t>(s.config.share_inputs_above) &&
-         worker.capabilities.has(protocol::capability::kKeptResults);
+// Whether a worker keeps an output of this size after Forget, for the job's next tasks.
+inline bool keeps_output(const State& s, std::uint64_t bytes) {
+  return bytes > static_cast<std::uint64_t>(s.config.share_inputs_above);
 }
 
 }  // namespace hyps::hub

@@ -8,8 +8,6 @@
 
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
-#include "common/cluster/protocol/codec.hpp"
-#include "common/cluster/protocol/compat.hpp"
 #include "common/cluster/protocol/model_options_json.hpp"
 
 // What is kept as JSON, by name: a field that is not there has its default, and one that is not
@@ -35,9 +33,10 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, partition, worker, epoch)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BundleRef, partition, files)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelRecord, name, files, wanted_plan_json,
                                                 wanted_replication, wanted_objective, state,
-                                                problem, plan, plan_json, bundles, routes, options)
+                                                problem, plan, plan_json, bundles, routes, options,
+                                                waits_for)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(WorkerInfo, id, incarnation, memory_bytes, cores,
-                                                safe_zone, isa, arithmetic, max_batch)
+                                                safe_zone, isa, arithmetic, max_batch, capabilities)
 // How busy a worker was says nothing after a restart.
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Condition, sending_rate, arriving_rate,
                                                 round_trip_s)
@@ -67,23 +66,6 @@ Result<T> decode_json(const Blob& record, const char* what) {
   }
 }
 
-template <typename T>
-Result<T> decode_frame(const Blob& record, const char* what) {
-  HYPS_TRY(protocol::Message message, protocol::decode(record));
-  if (auto* found = std::get_if<T>(&message)) return std::move(*found);
-  return damaged(what);
-}
-
-bool is_json(const Blob& record) { return record.text().starts_with('{'); }
-
-// Release 0.1.0 keeps models, plans and workers as frames. What a frame says whole is kept so, for
-// whoever goes back to that release.
-template <typename T>
-Blob frame_or_json(const T& record, Blob frame, Result<T> (*decode)(const Blob&)) {
-  const Result<T> said = decode(frame);
-  return said.ok() && *said == record ? std::move(frame) : Blob::of(dump(record));
-}
-
 // Two numbers as text.
 template <typename A, typename B>
 Status parse_pair(const Blob& record, A& a, B& b, const char* what) {
@@ -94,26 +76,16 @@ Status parse_pair(const Blob& record, A& a, B& b, const char* what) {
 
 }  // namespace
 
-Blob encode_model(const protocol::ModelRecord& model) {
-  return frame_or_json(model, protocol::encode(protocol::Snapshot{0, {}, {model}}), decode_model);
-}
+Blob encode_model(const protocol::ModelRecord& model) { return Blob::of(dump(model)); }
 
 Result<protocol::ModelRecord> decode_model(const Blob& record) {
-  if (is_json(record)) return decode_json<protocol::ModelRecord>(record, "model");
-  HYPS_TRY(auto snapshot, decode_frame<protocol::Snapshot>(record, "model"));
-  if (snapshot.models.size() != 1) return damaged("model");
-  snapshot.models.front().options = protocol::options_from_markers(snapshot.models.front().files);
-  return std::move(snapshot.models.front());
+  return decode_json<protocol::ModelRecord>(record, "model");
 }
 
-Blob encode_worker(const protocol::WorkerInfo& worker) {
-  return frame_or_json(worker, protocol::encode(protocol::Hello{worker}), decode_worker);
-}
+Blob encode_worker(const protocol::WorkerInfo& worker) { return Blob::of(dump(worker)); }
 
 Result<protocol::WorkerInfo> decode_worker(const Blob& record) {
-  if (is_json(record)) return decode_json<protocol::WorkerInfo>(record, "worker");
-  HYPS_TRY(auto hello, decode_frame<protocol::Hello>(record, "worker"));
-  return std::move(hello.info);
+  return decode_json<protocol::WorkerInfo>(record, "worker");
 }
 
 Blob encode_condition(const protocol::Condition& condition) { return Blob::of(dump(condition)); }
@@ -153,11 +125,7 @@ Result<FileRecord> decode_file(const Blob& record) {
   return file;
 }
 
-Blob encode_reputation(const voting::Reputation& reputation) {
-  nlohmann::json record = reputation;
-  if (reputation.quarantines <= 1) record.erase("quarantines");
-  return Blob::of(dump(record));
-}
+Blob encode_reputation(const voting::Reputation& reputation) { return Blob::of(dump(reputation)); }
 
 Result<voting::Reputation> decode_reputation(const Blob& record) {
   HYPS_TRY(auto reputation, decode_json<voting::Reputation>(record, "worker's reputation"));

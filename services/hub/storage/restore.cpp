@@ -7,24 +7,12 @@
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
-#include "services/hub/storage/stored_plan.hpp"
 
 namespace hyps::hub {
 
 namespace {
 
 using store::Store;
-
-// Whoever goes back to this release from one whose records it would misread is told so here, before
-// jobs fail for models that seem to be lost.
-Status check_format(const Store& store) {
-  const auto format = store.get(kFormat);
-  if (!format.ok()) return {};  // 1
-  return Error{ErrorKind::unsupported, "the store was written by a newer release (its format is " +
-                                           std::string(format->text()) +
-                                           ", this program reads 1): start that release again, or "
-                                           "set data_folder to a backup from before the upgrade"};
-}
 
 // Calls `take` with every record below the prefix; what it cannot read is listed and left alone.
 template <typename Take>
@@ -61,7 +49,6 @@ Status read_models(const Store& store, Restored& out) {
   HYPS_CHECK(read_into(kModels, out.models));
   HYPS_CHECK(read_into(kSuccessors, out.successors));
   HYPS_CHECK(read_into(kPlans, out.plans));
-  for (auto& plan : out.plans) unmark_plan(plan);
   HYPS_CHECK(each_record(store, kWorkers, out, [&](const std::string&, const Blob& r) -> Status {
     HYPS_TRY(auto worker, decode_worker(r));
     out.workers.push_back(std::move(worker));
@@ -169,7 +156,6 @@ Status read_jobs(const Store& store, Restored& out) {
 }  // namespace
 
 Result<Restored> read_records(const Store& store) {
-  HYPS_CHECK(check_format(store));
   Restored out;
   HYPS_CHECK(read_models(store, out));
   HYPS_CHECK(read_files(store, out));

@@ -212,7 +212,7 @@ void Delivery::relay(const TensorComing& event, const Task& reader) {
   }
   const WorkerId sender(event.peer.id);
   const Worker& receiver = s_.workers.at(route->worker);
-  const bool stays = route->worker == sender && keeps_output(s_, receiver, event.bytes);
+  const bool stays = route->worker == sender && keeps_output(s_, event.bytes);
   const auto limit = static_cast<std::uint64_t>(s_.config.max_relay_bytes);
   if (!stays && (event.bytes > limit || tensors_.relay_bytes() > limit - event.bytes)) return;
   const std::uint64_t id = tensors_.add_relay(

@@ -66,9 +66,6 @@ void Replicas::send_ballot(const protocol::TaskKey& key) {
   message.task = key;
   message.number = ballot->number;
   message.quorum = static_cast<std::uint32_t>(ballot->replication.quorum);
-  const voting::Tolerance tolerance = voting::tolerance_at(ballot->scale);
-  message.atol = tolerance.atol;
-  message.rtol = tolerance.rtol;
   for (const auto& [worker, replica] : ballot->copies) {
     message.outstanding += replica.is_awaited() ? 1 : 0;
     // The voter would take colliding votes for equal, so it sees only those from the safe zone.

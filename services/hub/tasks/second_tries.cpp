@@ -35,18 +35,6 @@ Failure final_failure(const State& s, const WorkerId& worker,
           failure.task.partition.text + ": " + failure.message};
 }
 
-bool is_outdated_rejection(const State& s, const Task& task, const WorkerId& worker,
-                           const protocol::TaskFailure& failure) {
-  return (failure.code == FailureCode::bad_input || failure.code == FailureCode::no_memory) &&
-         has_tensor(task.partition().inputs, partition::kImageTensor) &&
-         !task.job().suits_older_decoders() && has_older_decoders(s.workers.at(worker));
-}
-
-std::string outdated_rejection_text(const WorkerId& worker, const protocol::TaskFailure& failure) {
-  return worker.text + " runs an earlier release, which cannot read this image; upgrade it (" +
-         failure.message + ")";
-}
-
 void SecondTries::on_rejected(Task& task, const WorkerId& worker,
                               const protocol::TaskFailure& rejection) {
   Job& job = task.job();
@@ -59,28 +47,9 @@ void SecondTries::on_rejected(Task& task, const WorkerId& worker,
     detour.memory_bytes = s_.workers.at(worker).info.memory_bytes;
     return attempts_.revoke(task, worker, rejection.message, Cause::moved);
   }
-  if (is_outdated_rejection(s_, task, worker, rejection))
-    return avoid_older_decoders(task, worker, rejection);
   if (failure.code != FailureCode::not_finite || !avoid_makers(task, worker))
     return lifecycle_.fail(job, failure);
   migration_.restart(job, rejection.message);
-}
-
-void SecondTries::avoid_older_decoders(Task& task, const WorkerId& worker,
-                                       const protocol::TaskFailure& rejection) {
-  const std::string why = outdated_rejection_text(worker, rejection);
-  const Failure failure{FailureCode::task_failed, task.key().partition.text + ": " + why};
-  const auto is_upgraded = [](const Worker& other) {
-    return other.info.safe_zone && !has_older_decoders(other);
-  };
-  if (std::ranges::none_of(s_.workers.devices(), is_upgraded))
-    return lifecycle_.fail(task.job(), failure);
-  Job::Detour& detour = task.job().take_detour();
-  detour.failure = failure;
-  detour.avoids_older_decoders = true;
-  // An upgraded worker borrows memory, so it may succeed with less.
-  if (rejection.code == FailureCode::no_memory) detour.memory_bytes = 0;
-  attempts_.revoke(task, worker, why, Cause::moved);
 }
 
 // Any task may have produced the values, so each avoids its worker if another could replace it.

@@ -9,12 +9,6 @@ namespace hyps::hub {
 // How the job fails if this worker's rejection of the task is the last word.
 Failure final_failure(const State& s, const WorkerId& worker, const protocol::TaskFailure& failure);
 
-// Whether the worker may have rejected the image only because it runs an earlier release.
-bool is_outdated_rejection(const State& s, const Task& task, const WorkerId& worker,
-                           const protocol::TaskFailure& failure);
-// Tells the user so.
-std::string outdated_rejection_text(const WorkerId& worker, const protocol::TaskFailure& failure);
-
 class SecondTries : Rules {
  public:
   SecondTries(State& state, Lifecycle& lifecycle, Migration& migration, Attempts& attempts)
@@ -30,8 +24,6 @@ class SecondTries : Rules {
   void tick();
 
  private:
-  void avoid_older_decoders(Task& task, const WorkerId& worker,
-                            const protocol::TaskFailure& rejection);
   bool avoid_makers(Task& last, const WorkerId& worker);
   void follow_detour(Job& job);
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "common/cluster/protocol/steps.hpp"
 #include "common/cluster/voting/tally.hpp"
 
 namespace hyps::hub {
@@ -11,15 +10,8 @@ namespace {
 
 // Returns an empty string if the step can be voted on. Offline workers count, so that a failure or
 // a restart never turns the vote off.
-std::string remedy_for(const State& s, const PlanState& plan, const partition::Partition& step) {
+std::string remedy_for(const PlanState& plan, const partition::Partition& step) {
   const auto& routes = plan.routes_of(step.name);
-  std::vector<WorkerId> outdated;
-  for (const protocol::Route& route : routes) {
-    const Worker* worker = s.workers.find(route.worker);
-    if (worker != nullptr && !protocol::has_exact_steps(worker->info.arithmetic))
-      outdated.push_back(route.worker);
-  }
-  if (!outdated.empty()) return "Upgrade " + names_of(outdated) + " to the hub's release.";
   // With fewer replicas than the network, the step would stop a model that could still serve.
   const partition::Partition& voted = *partition::first_voted(plan.plan);
   const auto needed = std::clamp<std::ptrdiff_t>(
@@ -27,10 +19,8 @@ std::string remedy_for(const State& s, const PlanState& plan, const partition::P
   const bool has_enough = std::ssize(routes) >= needed && routes.size() <= voting::kMaxCounting;
   // While the network lacks a quorum, the job cannot finish, and so the step can wait too.
   if (has_enough || std::ssize(plan.routes_of(voted.name)) < voted.replication.quorum) return {};
-  return fmt::format(
-      "A vote needs {} workers with enough memory in the safe zone, and a manager of the hub's "
-      "release.",
-      voted.replication.replicas);
+  return fmt::format("A vote needs {} workers with enough memory in the safe zone.",
+                     voted.replication.replicas);
 }
 
 }  // namespace
@@ -41,18 +31,18 @@ void replicate_steps(State& s) {
     for (std::size_t i = 0; wanted.votes() && i < plan.declared().size(); ++i) {
       const partition::Partition& step = plan.declared()[i];
       if (partition::has_layers(step.kind)) continue;
-      s.plans.set_replication(
-          id, i, remedy_for(s, plan, step).empty() ? wanted : partition::Replication());
+      s.plans.set_replication(id, i,
+                              remedy_for(plan, step).empty() ? wanted : partition::Replication());
     }
   }
 }
 
-std::vector<std::string> unvoted_step_warnings(const State& s, const PlanState& plan) {
+std::vector<std::string> unvoted_step_warnings(const PlanState& plan) {
   if (!plan.policy.steps.votes()) return {};
   std::map<std::string, std::vector<std::string>> by_remedy;
   for (const partition::Partition& part : plan.declared()) {
     if (!partition::has_layers(part.kind)) {
-      by_remedy[remedy_for(s, plan, part)].push_back(part.name.text);
+      by_remedy[remedy_for(plan, part)].push_back(part.name.text);
     } else if (!part.replication.votes()) {
       by_remedy["Deploy it with --replicas."].push_back(part.name.text);
     }

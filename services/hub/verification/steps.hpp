@@ -8,6 +8,6 @@ namespace hyps::hub {
 // Call it when routes or workers have changed.
 void replicate_steps(State& s);
 // Names the partitions of a voted plan that one worker computes alone, and what to do about it.
-std::vector<std::string> unvoted_step_warnings(const State& s, const PlanState& plan);
+std::vector<std::string> unvoted_step_warnings(const PlanState& plan);
 
 }  // namespace hyps::hub

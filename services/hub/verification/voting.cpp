@@ -117,8 +117,7 @@ void Voting::open_ballot(Task& task) {
 
 void Voting::ask(Task& task, Ballot& ballot, Attempt attempt) {
   const Worker& worker = workers_.at(attempt.worker);
-  attempt.gives_secure_digests =
-      may_leave_safe_zone(s_, task) && worker.capabilities.has(protocol::capability::kQuorums);
+  attempt.gives_secure_digests = may_leave_safe_zone(s_, task);
   Attempt& replica = ballot.copies[worker.info.id] = attempts_.begin(task, std::move(attempt));
   delivery_.send(task, replica, Inputs::all, /*digests_only=*/true);
 }
@@ -221,10 +220,6 @@ bool Voting::is_authentic(const WorkerId& worker, const bus::Arrival& arrival) {
 void Voting::on_replica_failed(const WorkerId& worker, const protocol::TaskFailure& failed) {
   Ballot& ballot = *ballots_.find(failed.task);
   Task* task = jobs_.find_task(failed.task);
-  if (task != nullptr && is_outdated_rejection(s_, *task, worker, failed)) {
-    return replicas_.lose(failed.task, worker, outdated_rejection_text(worker, failed),
-                          Cause::failed);
-  }
   // An input that still awaits its verdict may be the cause.
   const auto is_unconfirmed = [&](const protocol::TaskKey& key) {
     return ballots_.is_undecided(key) && !ballots_.at(key).forwarded.empty();
@@ -417,7 +412,7 @@ void Voting::record_verdict(const protocol::Verdict& verdict, bool is_first) {
   Task* task = jobs_.find_task(verdict.task);
   if (task == nullptr) return;
   if (is_first) task->job().count_verdict();
-  const protocol::EventFacts facts{list_of(verdict.members), list_of(verdict.liars), {}};
+  const EventFacts facts{list_of(verdict.members), list_of(verdict.liars), {}};
   lifecycle_.record(task->job(),
                     {.event = EventKind::vote,
                      .partition = verdict.task.partition.text,
@@ -478,11 +473,6 @@ bool Voting::on_output(const WorkerId& worker, const bus::Arrival& arrival) {
   // If this replica wins, its outputs need not be fetched again.
   if (!ballot.decided && ballot.forwarded.empty() && is_announced(*replica, arrival))
     replica->receive(arrival);
-  if (const double scale = voting::scale_of(arrival.data); scale > ballot.scale) {
-    ballot.scale = scale;
-    ballots_.note_change(ballot);
-    replicas_.send_ballot(arrival.task);
-  }
   io_.emit(SendValue{ballots_.voter(), arrival});
   return true;
 }

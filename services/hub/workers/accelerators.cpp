@@ -26,7 +26,7 @@ constexpr std::int64_t kTasksPerSample = 100;
 
 bool may_host(const Worker& worker) {
   return worker.online && worker.info.safe_zone && !worker.draining &&
-         worker.capabilities.has(protocol::capability::kAccelerators);
+         worker.info.can(protocol::capability::kAccelerators);
 }
 
 bool has_votes(const PlanState& plan) {
@@ -52,7 +52,7 @@ std::string obstacle_to(const State& s, const Accelerator& accelerator) {
   if (plan == nullptr) return "its model " + model + " has no plan yet";
   if (has_votes(*plan)) return "accelerators cannot vote; deploy " + model + " without --replicas";
   if (std::ranges::none_of(s.workers, [](const auto& one) { return may_host(one.second); })) {
-    return "it needs a worker of release 0.5.0 or later in the safe zone";
+    return "it needs a worker in the safe zone";
   }
   return {};
 }
@@ -205,7 +205,7 @@ void Accelerators::update_host(Accelerator& accelerator) {
   const auto load_of = [this](const auto& one) {
     const auto& pace = workers_.at(one.first).pace;
     const auto hosts = [&](const auto& other) { return other.second.host == one.first; };
-    return std::pair(pace && pace->machine == s_.config.machine,
+    return std::pair(!pace.machine.empty() && pace.machine == s_.config.machine,
                      std::ranges::count_if(accelerators_, hosts));
   };
   set_host(accelerator, WorkerId(std::ranges::min_element(reached_by, {}, load_of)->first), {});
@@ -214,7 +214,7 @@ void Accelerators::update_host(Accelerator& accelerator) {
 void Accelerators::send_orders() {
   std::erase_if(sent_, [this](const auto& one) { return !workers_.contains(one.first); });
   for (const auto& [id, worker] : workers_) {
-    if (!worker.online || !worker.capabilities.has(protocol::capability::kAccelerators)) continue;
+    if (!worker.online || !worker.info.can(protocol::capability::kAccelerators)) continue;
     protocol::AcceleratorOrders orders;
     for (const auto& [name, one] : accelerators_) {
       if (!may_host(worker) || one.deployment.empty() || (!one.host.empty() && one.host != id))

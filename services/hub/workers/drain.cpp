@@ -59,12 +59,4 @@ void on_forget(State& s, const Peer& peer, const protocol::Query& query) {
                });
 }
 
-protocol::Draining draining(const State& s) {
-  protocol::Draining told;
-  for (const auto& [id, worker] : s.workers) {
-    if (worker.draining) told.workers.push_back(id);
-  }
-  return told;
-}
-
 }  // namespace hyps::hub

@@ -9,6 +9,4 @@ void on_drain(State& s, const Peer& peer, const protocol::Drain& drain);
 // Takes a worker that is offline off the list, together with its reputation.
 void on_forget(State& s, const Peer& peer, const protocol::Query& query);
 
-protocol::Draining draining(const State& s);
-
 }  // namespace hyps::hub

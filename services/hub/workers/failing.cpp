@@ -48,10 +48,10 @@ void avoid_faulty_memory(State& s, const Worker& worker) {
 }  // namespace
 
 void on_weight_fault(State& s, Attempts& attempts, const WorkerId& id,
-                     const protocol::HealthReport& report) {
+                     const protocol::Heartbeat& report) {
   const protocol::WeightFault& fault = report.fault;
   const Worker* worker = s.workers.find(id);
-  if (worker == nullptr || worker->info.incarnation != report.heartbeat.incarnation ||
+  if (worker == nullptr || worker->info.incarnation != report.incarnation ||
       !s.workers.add_weight_fault(id, fault.number, s.now.steady))
     return;
   const PlanState* plan = s.plans.find(fault.plan);

@@ -9,6 +9,6 @@ void update_failing_workers(State& s);
 
 // Handles a report that says that one of the worker's loaded weights has changed.
 void on_weight_fault(State& s, Attempts& attempts, const WorkerId& id,
-                     const protocol::HealthReport& report);
+                     const protocol::Heartbeat& report);
 
 }  // namespace hyps::hub

@@ -93,33 +93,17 @@ void note_run(WorkerRegistry& workers, PlanTable& plans, Due& due, const Task& t
         .add(worker.device, task.partition(), seconds);
 }
 
-protocol::Conditions conditions_of(const State& s) {
-  protocol::Conditions all;
-  for (const auto& [id, worker] : s.workers) {
-    if (worker.condition) all.workers.push_back({id, *worker.condition});
-  }
-  return all;
-}
-
-std::vector<protocol::ModelPace> model_paces_of(const Worker& worker) {
-  std::vector<protocol::ModelPace> paces;
+std::map<ModelName, double> model_gflops_of(const Worker& worker) {
+  std::map<ModelName, double> paces;
   for (const auto& [model, speed] : worker.model_speeds) {
     const double gflops = speed.fraction() * worker.device.gflops;
-    if (gflops > 0) paces.push_back({model, worker.info.id, gflops});
+    if (gflops > 0) paces[model] = gflops;
   }
   return paces;
 }
 
-protocol::ModelPaces model_paces(const WorkerRegistry& workers) {
-  protocol::ModelPaces all;
-  for (const auto& [id, worker] : workers) {
-    std::ranges::move(model_paces_of(worker), std::back_inserter(all.paces));
-  }
-  return all;
-}
-
 protocol::ObservedCosts observed_costs(const WorkerRegistry& workers, const PlanState& plan) {
-  protocol::ObservedCosts costs{plan.model, plan.plan.model_digest.high, {}, {}};
+  protocol::ObservedCosts costs{plan.plan.model_digest.high, {}, {}};
   for (const auto& [key, timer] : plan.timers) {
     const Worker* worker = workers.find(key.second);
     if (worker == nullptr) continue;

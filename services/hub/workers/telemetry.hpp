@@ -13,9 +13,7 @@ void note_stream(State& s, const WorkerId& id, const bus::Arrival& arrival);
 void note_run(WorkerRegistry& workers, PlanTable& plans, Due& due, const Task& task,
               const Worker& worker, double seconds, Milliseconds now);
 
-protocol::Conditions conditions_of(const State& s);
-std::vector<protocol::ModelPace> model_paces_of(const Worker& worker);
-protocol::ModelPaces model_paces(const WorkerRegistry& workers);
+std::map<ModelName, double> model_gflops_of(const Worker& worker);
 protocol::ObservedCosts observed_costs(const WorkerRegistry& workers, const PlanState& plan);
 
 }  // namespace hyps::hub

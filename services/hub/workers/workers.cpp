@@ -69,10 +69,12 @@ protocol::Assign work_of(const State& s, const Worker& worker) {
     }
   }
   // A worker grants its memory in this order.
-  std::ranges::stable_sort(assign.partitions, {},
-                           [reserves = reserves_of(s, worker)](const auto& one) {
-                             return reserves.contains({one.plan, one.partition});
-                           });
+  const std::set<PartitionKey> reserves = reserves_of(s, worker);
+  const auto rest = std::stable_partition(assign.partitions.begin(), assign.partitions.end(),
+                                          [&](const auto& one) {
+                                            return !reserves.contains({one.plan, one.partition});
+                                          });
+  assign.reserves = static_cast<std::uint32_t>(assign.partitions.end() - rest);
   return assign;
 }
 
@@ -91,9 +93,6 @@ Milliseconds last_heard(const Worker& worker) { return worker.detector.last_hear
 
 void Membership::assign(const Worker& worker) {
   workers_.assign(worker.info.id, work_of(s_, worker), reserves_of(s_, worker));
-  if (!worker.reserves.empty() && worker.capabilities.has(protocol::capability::kQuorums))
-    io_.send_worker(worker.info.id,
-                    protocol::Reserves{static_cast<std::uint32_t>(worker.reserves.size())});
   io_.send_worker(worker.info.id, *worker.assigned);
 }
 
@@ -151,6 +150,9 @@ void Membership::on_hello(const WorkerId& id, const protocol::Hello& hello) {
   protocol::WorkerInfo info = hello.info;
   info.isa = info.isa.substr(0, kMaxText);
   info.arithmetic = info.arithmetic.substr(0, 2 * kMaxText);
+  constexpr std::size_t kMaxCapabilities = 16;
+  info.capabilities.resize(std::min(info.capabilities.size(), kMaxCapabilities));
+  for (std::string& name : info.capabilities) name = name.substr(0, kMaxText);
   const Worker* known = workers_.find(id);
   if (known != nullptr) settle_previous_process(*known, info.incarnation);
   const bool has_changed = known == nullptr || known->info != info;
@@ -159,7 +161,8 @@ void Membership::on_hello(const WorkerId& id, const protocol::Hello& hello) {
     io_.put(worker_key(id), encode_worker(info));
   if (has_changed || !known->online) due_.snapshot = due_.status = due_.plans = true;
   const Worker& worker = workers_.set_online(info, s_.now.steady);
-  workers_.learn_capabilities(id, hello);
+  workers_.set_sources(id, hello.sources);
+  on_pace(id, hello.pace);
   io_.log(Log::Level::info, "worker.hello", {{"worker", id.text}});
   delivery_.abort_relays_to(id);  // it has dropped what was on its way
   assign(worker);
@@ -167,20 +170,10 @@ void Membership::on_hello(const WorkerId& id, const protocol::Hello& hello) {
   due_.schedule = true;
 }
 
-// The first Assign precedes the worker's capabilities, and so lacks its reserves.
-void Membership::on_capabilities(const WorkerId& id, const protocol::Capabilities& capabilities) {
-  if (capabilities.has(protocol::capability::kFailureCodes))
-    io_.send_worker(id, protocol::hub_capabilities());
-  workers_.learn_capabilities(id, capabilities);
-  const Worker* worker = workers_.find(id);
-  if (worker != nullptr && worker->online && !worker->reserves.empty()) assign(*worker);
-}
-
 void Membership::on_pace(const WorkerId& id, const protocol::Pace& pace) {
   const Worker* worker = workers_.find(id);
   const auto is_amount = [](double value) { return std::isfinite(value) && value >= 0; };
   if (worker == nullptr || !is_amount(pace.gflops) || !is_amount(pace.cores)) return;
-  io_.send_worker(id, protocol::ReadsPalettes{});
   protocol::Pace told = pace;
   told.machine = told.machine.substr(0, kMaxText);
   if (worker->pace == told) return;
@@ -219,8 +212,8 @@ bool Membership::on_heartbeat(const WorkerId& id, const protocol::Heartbeat& hea
   return true;
 }
 
-void Membership::on_report(const WorkerId& id, const protocol::HealthReport& report) {
-  if (!on_heartbeat(id, report.heartbeat)) return;
+void Membership::on_report(const WorkerId& id, const protocol::Heartbeat& report) {
+  if (!on_heartbeat(id, report)) return;
   const std::size_t before = workers_.at(id).problems.size();
   workers_.set_problems(id, report.problems, s_.plans);
   due_.status = due_.status || workers_.at(id).problems.size() != before;

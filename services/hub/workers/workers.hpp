@@ -15,9 +15,8 @@ class Membership : Rules {
         attempts_(attempts) {}
 
   void on_hello(const WorkerId& worker, const protocol::Hello& hello);
-  void on_capabilities(const WorkerId& id, const protocol::Capabilities& capabilities);
   void on_pace(const WorkerId& worker, const protocol::Pace& pace);
-  void on_report(const WorkerId& worker, const protocol::HealthReport& report);
+  void on_report(const WorkerId& worker, const protocol::Heartbeat& report);
   // One that came on the connection of heartbeats.
   void on_beat(const Beat& beat);
   void on_worker_status(const PeerStatus& status);

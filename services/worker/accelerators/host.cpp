@@ -126,7 +126,7 @@ class Host::Station {
     HYPS_TRY(const auto broker, broker_for(accelerator.name, options_.broker));
     HYPS_TRY(auto links, service::make_links("worker", accelerator.name, broker));
     worker::ShellOptions options = shell_options(accelerator.name, options_.cache_folder);
-    // A hub of an earlier release would take it for an ordinary worker.
+    // The next hub chooses a host again.
     options.on_hub_lost = [this] {
       if (!is_interrupted_) follow(std::nullopt);
     };

@@ -221,7 +221,7 @@ TEST(IntegerNetwork, FeatureMapsCompressToEightBits) {
   const auto y = checked(
       test::run_whole(graph, test::random_inputs(graph, random), *engine::make_onednn_engine(1)));
   EXPECT_GT(std::set(y[0].f32().begin(), y[0].f32().end()).size(), 50U);
-  EXPECT_LE(compression::compress(y[0].data.bytes(), true).size(), y[0].data.size() / 4);
+  EXPECT_LE(compression::compress(y[0].data.bytes()).size(), y[0].data.size() / 4);
 }
 
 TEST(IntegerNetwork, CanBeSlicedAndTiled) {

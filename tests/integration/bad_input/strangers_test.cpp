@@ -62,12 +62,13 @@ TEST_F(Strangers, MessagesOfTheWrongRoleChangeNothing) {
   const protocol::TaskKey task{JobId("j"), plan, PartitionName("ingest")};
   // A client is neither manager nor worker.
   client_.send(protocol::SetRoutes{plan, {}, "nothing runs any more"});
-  client_.send(protocol::ModelFailed{ModelName("shapes"), {}, true, "it was me"});
+  client_.send(
+      protocol::ModelFailed{ModelName("shapes"), {}, protocol::ModelWait::nothing, "it was me"});
   client_.send(protocol::ManagerHello{"me"});
   client_.send(protocol::TaskDone{task, 1, {}, 0, 0, {}});
   client_.send(protocol::Chunk{1, task, 1, "t", 0, 4, Blob::copy_of("1234")});
   client_.send(protocol::Hello{});
-  client_.send(protocol::Run{task, 1, {}});
+  client_.send(protocol::TaskAssignment{{{task, 1}}});
   EXPECT_EQ(dropped(), before + 7);
   EXPECT_EQ(client_.query("model", "shapes").at("state"), "ready");
   expect_still_answering();

@@ -124,7 +124,6 @@ void Cluster::add_worker(bool honest, bool mixed) {
       static_cast<std::size_t>(world.random.between(4000, 100'000)) + world.image_padding;
   if (mixed) setup.arithmetic = static_cast<int>(world.random.below(2));
   if (!honest) setup.lies = world.random.below(2) == 0 ? 100 : 30;
-  setup.may_be_outdated = voting_.liars == 0 && world.random.below(4) == 0;
   setup.may_flip = voting_.replicas == 1;
   workers.push_back(std::make_unique<WorkerProcess>(world, network, setup));
   ledger.scrutineer.add_worker(setup);

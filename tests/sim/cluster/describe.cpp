@@ -35,10 +35,6 @@ struct Describe {
     for (const auto& output : m.outputs) text += " " + output.digest.hex().substr(0, 6);
     return text;
   }
-  std::string operator()(const protocol::TaskFailed& m) const {
-    return "TaskFailed " + text_of(m.task, m.epoch) + ": " + m.message;
-  }
-  std::string operator()(const protocol::HealthReport& m) const { return (*this)(m.heartbeat); }
   std::string operator()(const protocol::TaskFailure& m) const {
     return "TaskFailure " + text_of(m.task, m.epoch) + ": " + m.message;
   }
@@ -56,12 +52,6 @@ struct Describe {
       for (const std::string& output : step.kept) text += ", keeps " + output;
     }
     return text;
-  }
-  std::string operator()(const protocol::Run& m) const {
-    return "Run " + text_of(m.task, m.epoch) + (m.digests_only ? ", digests only" : "");
-  }
-  std::string operator()(const protocol::GoOn& m) const {
-    return "GoOn " + text_of(m.task, m.epoch) + (m.digests_only ? ", digests only" : "");
   }
   std::string operator()(const protocol::Lacking& m) const {
     return "Lacking " + text_of(m.task, m.epoch);
@@ -160,7 +150,7 @@ Blob flipped(World& world, const Blob& data) {
 Blob encode_somehow(World& world, protocol::Chunk chunk) {
   if (!chunk.data.empty() && world.random.below(2) == 0) {
     chunk.raw_bytes = chunk.data.size();
-    chunk.data = compression::compress(chunk.data.bytes(), world.random.below(2) == 0);
+    chunk.data = compression::compress(chunk.data.bytes());
   }
   return protocol::encode(std::move(chunk));
 }

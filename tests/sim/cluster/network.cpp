@@ -30,13 +30,12 @@ bool stands_overtaking(const bus::Message& message) {
   if (!is_frame(message.topic) || message.payload.size() <= kTypeAt) return false;
   const auto type = static_cast<std::size_t>(message.payload.bytes()[kTypeAt]);
   static const std::array kTypes{
-      type_of<protocol::TaskDone>(),      type_of<protocol::TaskFailed>(),
-      type_of<protocol::Run>(),           type_of<protocol::Forget>(),
-      type_of<protocol::Chunk>(),         type_of<protocol::PartPut>(),
-      type_of<protocol::PartStored>(),    type_of<protocol::PartGet>(),
-      type_of<protocol::Part>(),          type_of<protocol::Snapshot>(),
-      type_of<protocol::Ballot>(),        type_of<protocol::Verdict>(),
-      type_of<protocol::TaskAssignment>()};
+      type_of<protocol::TaskDone>(), type_of<protocol::TaskFailure>(),
+      type_of<protocol::Forget>(),   type_of<protocol::Chunk>(),
+      type_of<protocol::PartPut>(),  type_of<protocol::PartStored>(),
+      type_of<protocol::PartGet>(),  type_of<protocol::Part>(),
+      type_of<protocol::Snapshot>(), type_of<protocol::Ballot>(),
+      type_of<protocol::Verdict>(),  type_of<protocol::TaskAssignment>()};
   return std::find(kTypes.begin(), kTypes.end(), type) != kTypes.end();
 }
 

@@ -94,13 +94,8 @@ void UserProcess::redeploy(std::size_t plan) {
 void UserProcess::deploy() {
   protocol::Deploy order{request_, ModelName(kModel), {}, wanted_plan_json_};
   for (const auto& file : model_files()) order.files.push_back(file.ref);
-  protocol::Message message = order;
-  if (has_windows_ || world_.asks_all_replicas) {
-    const protocol::ModelOptions options{.all_replicas = world_.asks_all_replicas,
-                                         .windows = has_windows_ ? "auto" : ""};
-    message = protocol::DeployWithOptions{order, protocol::encode_options(options)};
-  }
-  (void)bus_->publish({bus::outbox(kSelf), protocol::encode(message), false, {}, {}, {}});
+  order.options = {.all_replicas = world_.asks_all_replicas, .windows = has_windows_ ? "auto" : ""};
+  (void)bus_->publish({bus::outbox(kSelf), protocol::encode(order), false, {}, {}, {}});
 }
 
 void UserProcess::proceed_with_deploying() {

@@ -48,6 +48,7 @@ struct TakeNews {
   }
   void operator()(const bus::UserInput&) const {}
   void operator()(const bus::UserQuery&) const {}
+  void operator()(const bus::OtherProtocol&) const {}
   void operator()(const bus::ForeignMessage&) const {}
   void operator()(const bus::TensorComing& e) const {
     process.check_secrets(e.tensor);
@@ -67,21 +68,17 @@ void WorkerProcess::on_start() {
   worker::CoreConfig config;
   config.info.id = WorkerId(setup_.id);
   config.info.incarnation = world_.random.next();
-  // One process in four gets its tasks as release 0.3.0 does.
-  if (config.info.incarnation % 4 == 0)
-    std::erase(config.capabilities.names, protocol::capability::kAssignments);
   config.info.memory_bytes = setup_.memory_bytes;
   config.info.max_batch = static_cast<std::uint32_t>(world_.random.between(1, 4));
   config.batch_wait = Milliseconds(world_.random.below(2) == 0 ? 0 : 5);
   config.info.safe_zone = setup_.safe;
-  if (setup_.safe) config.sources = {{"gate"}};
+  if (setup_.safe) config.sources = {"gate"};
   config.info.isa = fmt::format("isa{}", setup_.arithmetic);
-  if (!setup_.may_be_outdated || world_.random.below(2) == 0)
-    config.info.arithmetic = std::string(protocol::kStepsRevision) + "simulated";
+  config.info.arithmetic = std::string(protocol::kStepsRevision) + "simulated";
   if (setup_.id == kAccelerator) {
     config.info.isa = protocol::kAcceleratorIsa;
   } else {
-    config.capabilities.add(protocol::capability::kAccelerators);
+    config.info.capabilities.emplace_back(protocol::capability::kAccelerators);
   }
   config.limits.bytes = setup_.buffer_bytes;
   life_ = std::make_shared<Life>(

@@ -27,9 +27,8 @@ struct WorkerSetup {
   std::uint64_t memory_bytes = 0;
   std::size_t buffer_bytes = 0;
   int arithmetic = 0;
-  std::uint64_t lies = 0;        // percent of its results, where they are compared
-  bool may_flip = true;          // what it sends may change in its memory: as bad as a lie
-  bool may_be_outdated = false;  // Half of its processes cannot vote on ingest, joins and report.
+  std::uint64_t lies = 0;  // percent of its results, where they are compared
+  bool may_flip = true;    // what it sends may change in its memory: as bad as a lie
 };
 
 class WorkerProcess final : public Process {

@@ -141,11 +141,11 @@ class Player {
     if (const auto replicas = static_cast<int>(line.take("replicas", 1)); replicas > 1)
       order.replication =
           to_json(Replication{Replication::Mode::majority, replicas, replicas / 2 + 1});
-    const protocol::ModelOptions options{.fixed_objective = !order.objective.empty(),
-                                         .all_replicas = line.take("mode") == "all",
-                                         .strategy = line.take("strategy")};
+    order.options = {.fixed_objective = !order.objective.empty(),
+                     .all_replicas = line.take("mode") == "all",
+                     .strategy = line.take("strategy")};
     command(protocol::PartPut{order.files[0].digest, kPlaceholder.size(), 0, kPlaceholder});
-    command(protocol::DeployWithOptions{order, protocol::encode_options(options)});
+    command(order);
     for (int seconds = 0; !is_loaded(model); ++seconds) {
       if (seconds > 600) throw std::runtime_error(model.text + " does not become ready");
       run_for(1s);

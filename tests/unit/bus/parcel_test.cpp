@@ -132,20 +132,14 @@ TEST(Parcel, what_is_no_packet_is_one_error) {
   }
 }
 
-// What lets newer programs say more (FORMAT.md, "Changing it").
-TEST(Parcel, a_message_of_a_newer_program_keeps_nothing_else_from_being_read) {
-  const Blob known = encode(SayHello{});
-  std::vector<ErrorKind> errors;
-  std::size_t read = 0;
-  unpack(pack({known, protocol::test::framed("\x01\xff, and what it says"), known}).at(0),
-         [&](const auto& message) {
-           if (message.ok())
-             ++read;
-           else
-             errors.push_back(message.error().kind);
-         });
-  EXPECT_EQ(read, 2U);
-  EXPECT_EQ(errors, std::vector{ErrorKind::unsupported});
+TEST(Parcel, tells_the_version_of_another_protocol) {
+  const Blob frame = protocol::test::framed("\x01\xff, and what it says");
+  for (const Blob& packet : {frame, pack({frame, frame}).at(0)}) {
+    std::vector<ErrorKind> errors;
+    unpack(packet, [&](const auto& message) { errors.push_back(message.error().kind); });
+    EXPECT_EQ(errors.at(0), ErrorKind::unsupported);
+    EXPECT_EQ(protocol_of(packet), 1);
+  }
 }
 
 }  // namespace

@@ -50,18 +50,16 @@ Bytes picture(std::size_t side) {
 }
 
 void expect_round_trip(const Bytes& raw) {
-  for (const bool palettes : {false, true}) {
-    const Blob compressed = compress(raw, palettes);
-    EXPECT_LE(compressed.size(), raw.size() + raw.size() / 25 + 25);
-    Bytes back(raw.size(), std::byte{0xAB});
-    const Status status = decompress(compressed.bytes(), back);
-    ASSERT_TRUE(status.ok()) << status.error().message;
-    EXPECT_TRUE(back == raw) << raw.size() << " bytes came back otherwise";
-  }
+  const Blob compressed = compress(raw);
+  EXPECT_LE(compressed.size(), raw.size() + raw.size() / 25 + 25);
+  Bytes back(raw.size(), std::byte{0xAB});
+  const Status status = decompress(compressed.bytes(), back);
+  ASSERT_TRUE(status.ok()) << status.error().message;
+  EXPECT_TRUE(back == raw) << raw.size() << " bytes came back otherwise";
 }
 
-double ratio_of(const Bytes& raw, bool palettes = false) {
-  return static_cast<double>(compress(raw, palettes).size()) / static_cast<double>(raw.size());
+double ratio_of(const Bytes& raw) {
+  return static_cast<double>(compress(raw).size()) / static_cast<double>(raw.size());
 }
 
 TEST(Compress, BytesOfEverySizeComeBack) {
@@ -99,8 +97,7 @@ TEST(Compress, TakesWhatZerosAndExponentsTake) {
 TEST(Compress, PicturesComeToAQuarter) {
   for (const std::size_t side : {64U, 224U, 300U}) {
     expect_round_trip(picture(side));
-    EXPECT_LT(ratio_of(picture(side), true), 0.32) << side;
-    EXPECT_GT(ratio_of(picture(side)), 0.4) << side << ": for readers of 0.1.0";
+    EXPECT_LT(ratio_of(picture(side)), 0.32) << side;
   }
 }
 
@@ -114,7 +111,7 @@ TEST(Decompress, RefusesAnotherSize) {
     const Blob compressed = compress(half_zeros(size / 4));
     Bytes few(size);
     if (size > 100) few[9] = std::byte{1};
-    const Blob with_palette = compress(few, true);
+    const Blob with_palette = compress(few);
     for (const std::size_t other : {std::size_t{0}, size - 1, size - 4, size + 1, size + 4,
                                     size + 64, 2 * size, size + kBlockBytes}) {
       Bytes room(other);
@@ -142,7 +139,7 @@ TEST(Decompress, RefusesWhatIsCutShortOrTooLong) {
 // the sanitizers, and by bytes around the room.
 void expect_to_stay_in_its_room(const Bytes& raw) {
   Random random(3);
-  const Blob compressed = compress(raw, true);
+  const Blob compressed = compress(raw);
   int refused = 0;
   for (int round = 0; round < 3000; ++round) {
     Bytes damaged(compressed.bytes().begin(), compressed.bytes().end());

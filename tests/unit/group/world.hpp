@@ -71,6 +71,7 @@ class World {
   struct Record {
     std::string state;
     std::string problem;
+    std::string waits_for = {};
   };
   std::map<std::string, Record> models;
   json workers = json::array();
@@ -96,7 +97,7 @@ class World {
     if (!hub_answers) return;
     if (const auto* deploy = std::get_if<protocol::Deploy>(&message)) {
       deploys.push_back(*deploy);
-      models[deploy->model.text] = {"waiting", protocol::kWaitsForPlan};
+      models[deploy->model.text] = {"waiting", "waits for a manager to plan it", "plan"};
     } else if (const auto* remove = std::get_if<protocol::Remove>(&message)) {
       models.erase(remove->model.text);
     } else if (const auto* get = std::get_if<protocol::OutputGet>(&message)) {
@@ -110,7 +111,10 @@ class World {
   [[nodiscard]] json records() const {
     json all = json::array();
     for (const auto& [name, record] : models) {
-      all.push_back({{"name", name}, {"state", record.state}, {"problem", record.problem}});
+      all.push_back({{"name", name},
+                     {"state", record.state},
+                     {"problem", record.problem},
+                     {"waits_for", record.waits_for}});
     }
     return all;
   }

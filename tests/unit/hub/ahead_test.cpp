@@ -19,13 +19,14 @@ class HubAhead : public testing::Test {
     for (const Event& event : w.workers.at(id).hello()) w.step(event);
     w.run_dry();
   }
-  // How many orders of this kind are under way to the worker.
-  template <typename T>
-  std::size_t orders() const {
-    return static_cast<std::size_t>(
-        std::count_if(w.network.begin(), w.network.end(), [](const auto& packet) {
-          return packet.message && std::holds_alternative<T>(*packet.message);
-        }));
+  // How many steps are under way to the worker.
+  std::size_t steps() const {
+    std::size_t count = 0;
+    for (const World::Packet& packet : w.network) {
+      if (step_in(packet.message) != nullptr)
+        count += std::get<protocol::TaskAssignment>(*packet.message).steps.size();
+    }
+    return count;
   }
   // What is under way, and what workers answer to that, which comes in one packet.
   void deliver_as_packet() {
@@ -48,10 +49,9 @@ class HubAhead : public testing::Test {
 
 TEST_F(HubAhead, OneOrderIsEnoughForAJobThatOneWorkerDoes) {
   w.infer("job1");
-  EXPECT_EQ(orders<protocol::Run>(), 1U);
-  EXPECT_EQ(orders<protocol::GoOn>(), 5U);
+  EXPECT_EQ(steps(), 6U);
   deliver_as_packet();
-  EXPECT_EQ(orders<protocol::Run>(), 0U);
+  EXPECT_EQ(steps(), 0U);
   EXPECT_EQ(w.answers("job1").size(), 1U);
   expect_right_answer();
   EXPECT_EQ(w.events("job1", "stored").size(), 6U);

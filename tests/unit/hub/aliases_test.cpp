@@ -22,11 +22,11 @@ TEST(HubAliases, TellNeitherModelsNorJobsAndAreUnderstoodWhenTheyComeBack) {
   EXPECT_THAT(told.job.text + told.plan.text, Not(HasSubstr("door")));
   EXPECT_EQ(told.partition, kTask.partition);
 
-  protocol::Message failed =
-      protocol::TaskFailed{told, 3, false, told.plan.text + "/v02: no memory"};
+  protocol::Message failed = protocol::TaskFailure{told, 3, protocol::FailureCode::task_failed,
+                                                   told.plan.text + "/v02: no memory"};
   aliases.reveal(failed);
-  EXPECT_EQ(std::get<protocol::TaskFailed>(failed).task, kTask);
-  EXPECT_EQ(std::get<protocol::TaskFailed>(failed).message, "faces@0badcafe/v02: no memory");
+  EXPECT_EQ(std::get<protocol::TaskFailure>(failed).task, kTask);
+  EXPECT_EQ(std::get<protocol::TaskFailure>(failed).message, "faces@0badcafe/v02: no memory");
 
   protocol::Heartbeat beat;
   beat.tasks = {told};
@@ -48,13 +48,6 @@ TEST(HubAliases, AreTheSameWhenTheHubHasStartedAnew) {
   after.reveal(told);
   EXPECT_EQ(told, kTask);
   EXPECT_NE(Aliases("another key").hidden(kTask), before.hidden(kTask));
-}
-
-TEST(HubAliases, LeaveWhatEarlierHubsHaveToldAsItIs) {
-  Aliases aliases("key");
-  protocol::TaskKey told = kTask;
-  aliases.reveal(told);
-  EXPECT_EQ(told, kTask);
 }
 
 TEST(HubAliases, ForgetOldJobsButNoneThatIsSpokenOf) {

@@ -18,7 +18,7 @@ class Assignments : public testing::Test {
   void add_worker(const std::string& id) {
     w.add_worker(id, true);
     w.run_dry();
-    w.workers.at(id).is_current = true;
+    w.workers.at(id).do_everything();
     for (const Event& event : w.workers.at(id).hello()) w.step(event);
     w.run_dry();
   }
@@ -154,17 +154,6 @@ TEST_F(Assignments, TheReaderOfAKeptOutputGoesToItsHolderUntilThatStalls) {
   EXPECT_EQ(w.events("job", "started").back()["worker"], "w1") << "although w2 is preferred";
   expect_right_result();
   EXPECT_EQ(w.answers("job")[0]["recoveries"], 1);
-}
-
-TEST_F(Assignments, ReachAWorkerOfAnEarlierReleaseAsItsOwnMessages) {
-  w.kill_worker("w1");
-  w.start_worker("w1");
-  w.run_dry();
-  w.from_worker("w1", protocol::Capabilities{{"kept-results", "chaining", "resident-outputs"}});
-  send("none");
-  EXPECT_THAT(assignments(), testing::IsEmpty());
-  EXPECT_EQ(returned().size(), 6U);
-  expect_right_result();
 }
 
 }  // namespace

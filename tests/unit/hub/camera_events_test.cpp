@@ -250,10 +250,8 @@ TEST_F(EventHistory, OneRequestStoresTheScenesOfSeveralCameras) {
 
 TEST_F(EventHistory, AFullDiskDoesNotHideWhatGatewaysCannotStore) {
   w.step(DiskFree{0, 1 << 30});
-  w.step(ForeignMessage{
-      "hyps/gateway/pi/beat",
-      Blob::copy_of(
-          R"({"health": {"api": true, "cameras": {}, "problem": "3 camera events cannot be stored"}})")});
+  w.step(ForeignMessage{"hyps/gateway/pi/beat",
+                        heartbeat_with({{"problem", "3 camera events cannot be stored"}})});
   w.advance(500);
   const json status = w.query("status");
   EXPECT_EQ(status["accepting"], false);

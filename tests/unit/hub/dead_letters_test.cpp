@@ -53,10 +53,10 @@ class DeadLetters : public testing::Test {
     const std::string worker = holder(job);
     const PlanState& plan = w_.state().plans.begin()->second;
     w_.from_worker(worker,
-                   protocol::TaskFailed{{JobId(job), plan.id, PartitionName("ingest")},
-                                        plan.routes.at(PartitionName("ingest")).front().epoch,
-                                        true,
-                                        "this is no image"});
+                   protocol::TaskFailure{{JobId(job), plan.id, PartitionName("ingest")},
+                                         plan.routes.at(PartitionName("ingest")).front().epoch,
+                                         protocol::FailureCode::bad_input,
+                                         "this is no image"});
     mute(false);
     w_.settle();
     ASSERT_EQ(w_.state().finished.size(), before + 1);

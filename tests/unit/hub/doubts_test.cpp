@@ -118,27 +118,6 @@ TEST_F(Doubts, WhoProvesToDifferIsNamedAfterTheResultIsStored) {
   EXPECT_TRUE(w.state().workers.at(WorkerId("w3")).late.empty());
 }
 
-// Those of 0.1.0 compare by what the ballot says, and do not look at the largest value.
-TEST_F(Doubts, AVoterIsToldTheToleranceBeforeTheValues) {
-  begin(Mode::all);
-  const std::vector<float> values{0, -50'000, 3};
-  w.workers.at("w3").lie = [&](const Blob&) { return Blob::of(values); };
-  run_until_voted(3);
-  const protocol::Ballot before = *last_of_v01();
-  EXPECT_NEAR(before.atol, 1e-6, 1e-9);
-  say(Outcome::agreed, {"w1", "w2"});
-  say(Outcome::values, {"w3"});
-  w.run_dry();
-  ASSERT_EQ(w.values.size(), 1U);
-  const auto told = std::find_if(w.ballots.begin(), w.ballots.end(), [&](const auto& ballot) {
-    return ballot.task == before.task && ballot.atol > 1;
-  });
-  ASSERT_NE(told, w.ballots.end());
-  EXPECT_NEAR(told->atol, 5, 1e-3);
-  EXPECT_GT(told->number, before.number);
-  EXPECT_EQ(told->votes.size(), 3U);
-}
-
 TEST_F(Doubts, WhoProvesToAgreeHasAgreed) {
   begin(Mode::all);
   run_until_voted(3);

@@ -35,8 +35,7 @@ TEST_F(Durability, NoneNeedsNoDiskAndSurvivesAWorker) {
 
 TEST_F(Durability, TheModelsSettingSurvivesARestartAndAJobOverridesIt) {
   const auto files = w.state().models.at(kNet).files;
-  w.request(
-      protocol::DeployWithOptions{{2, kNet, files, ""}, R"({"durable": false, "future": 1})"});
+  w.request(protocol::Deploy{2, kNet, files, "", "", "", {.durable = false}});
   w.from_manager(protocol::SetPlan{kNet, files, partition::to_json(w.plan), {}});
   w.route_all();
   pass(500);
@@ -70,9 +69,6 @@ TEST_F(Durability, AJobWhoseImageWasNeverSyncedIsForgottenAndCanBeSentAgain) {
 TEST_F(Durability, BadValuesAndTooManyImagesAreRefused) {
   send("typo", "all", "off");
   EXPECT_EQ(w.answers("typo").at(0)["error"], "durability must be 'full' or 'none'");
-  w.request(protocol::DeployWithOptions{{2, kNet, {}, ""}, R"({"durable": 3})"});
-  EXPECT_THAT(std::get<protocol::Refused>(w.to_client.back()).message,
-              testing::HasSubstr("malformed"));
   for (int i = 0; i <= 10; ++i) send(std::to_string(i), "all", "none");
   w.settle();
   EXPECT_EQ(w.answers("9").at(0)["state"], "done");

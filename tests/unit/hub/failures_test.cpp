@@ -30,8 +30,8 @@ class Failures : public testing::Test {
     return answers[0]["recoveries"];
   }
   void break_first() {
-    w.workers.at(first).fail_with =
-        protocol::TaskFailed{{}, 0, false, "v01 cannot be loaded: Too many open files"};
+    w.workers.at(first).fail_with = protocol::TaskFailure{
+        {}, 0, protocol::FailureCode::task_failed, "v01 cannot be loaded: Too many open files"};
   }
   bool is_late() {
     return w.state().crowds.contains({w.state().plans.begin()->first, PartitionName("v01")});
@@ -57,7 +57,9 @@ TEST(FailingWorkers, TheLatestFailureOfAFirstWorkerIsTheMostUrgentRequest) {
     const protocol::TaskKey key{JobId(name), w.plan.id(), route.partition};
     w.infer(name);
     while (w.state().jobs.find_task(key)->attempts().empty()) ASSERT_TRUE(w.deliver_next());
-    w.from_worker(route.worker.text, protocol::TaskFailed{key, route.epoch, false, "no files"});
+    w.from_worker(
+        route.worker.text,
+        protocol::TaskFailure{key, route.epoch, protocol::FailureCode::task_failed, "no files"});
     w.settle();
   }
   std::vector<std::string> late;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/cluster/protocol/compat.hpp"
 #include "common/cluster/security/secure_digest.hpp"
 #include "common/plan/partition/overlaps.hpp"
 #include "common/plan/partition/regions.hpp"
@@ -24,7 +23,7 @@ std::string answer_of(const partition::Partition& report, const std::map<std::st
 }
 
 // A join reads the inputs of its job, and a numbered task has numbered outputs.
-partition::Partition region_task(partition::Partition task, const protocol::Run& run) {
+partition::Partition region_task(partition::Partition task, const Step& run) {
   task.inputs.clear();
   for (const auto& input : run.inputs) task.inputs.push_back({input.tensor, cnn::DType::u8, {}});
   task.name = run.task.partition;
@@ -62,16 +61,9 @@ FakeWorker::FakeWorker(const partition::Plan* plan, const std::string& id, bool 
 }
 
 std::vector<Event> FakeWorker::hello() const {
-  std::vector<Event> events{FromPeer{peer(), protocol::Hello{info}}};
-  if (is_current) events.emplace_back(FromPeer{peer(), protocol::worker_capabilities()});
-  if (goes_on) events.emplace_back(FromPeer{peer(), protocol::GoesOn{}});
-  if (fuses)
-    events.emplace_back(FromPeer{peer(), protocol::Capabilities{{protocol::capability::kFusion}}});
-  if (keeps_bands)
-    events.emplace_back(
-        FromPeer{peer(), protocol::Capabilities{{protocol::capability::kKeptResults,
-                                                 protocol::capability::kResidentOutputs}}});
-  return events;
+  protocol::Hello hello{info, {}, sources};
+  if (!fuses) std::erase(hello.info.capabilities, protocol::capability::kFusion);
+  return {FromPeer{peer(), hello}};
 }
 
 std::vector<Event> FakeWorker::on_message(const protocol::Message& message, Milliseconds now) {
@@ -90,14 +82,10 @@ std::vector<Event> FakeWorker::on_message(const protocol::Message& message, Mill
     }
   }
   if (std::holds_alternative<protocol::SayHello>(message)) return hello();
-  if (const auto* next = std::get_if<protocol::GoOn>(&message))
-    next_.push_back(protocol::upgraded(*next).steps[0]);
-  if (const auto* assignment = std::get_if<protocol::TaskAssignment>(&message)) {
-    next_.insert(next_.end(), assignment->steps.begin() + 1, assignment->steps.end());
-    return on_message(protocol::downgraded(*assignment).back(), now);
-  }
-  const auto* run = std::get_if<protocol::Run>(&message);
-  if (run == nullptr) return {};
+  const auto* assignment = std::get_if<protocol::TaskAssignment>(&message);
+  if (assignment == nullptr) return {};
+  if (goes_on) next_.insert(next_.end(), assignment->steps.begin() + 1, assignment->steps.end());
+  const Step* run = &assignment->steps.front();
   Held& held = held_[run->task];
   if (held.epoch < run->epoch) held.epoch = run->epoch;
   if (!held.run || held.run->inputs != run->inputs) held.outputs.clear();
@@ -108,7 +96,7 @@ std::vector<Event> FakeWorker::on_message(const protocol::Message& message, Mill
     return std::ranges::count(run->shared, input.tensor) > 0 &&
            input_of(run->task, held, input) == nullptr;
   };
-  if ((keeps_bands || is_current) && std::ranges::any_of(run->inputs, is_lacking))
+  if (asks_for_shared && std::ranges::any_of(run->inputs, is_lacking))
     return {FromPeer{peer(), protocol::Lacking{run->task, run->epoch}}};
   return try_compute(run->task, held);
 }
@@ -183,7 +171,7 @@ std::vector<Event> FakeWorker::try_compute(const TaskKey& key, Held& held) {
     inputs[wanted.tensor] = *input;
   }
   if (fail_with) {
-    protocol::TaskFailed failed = *fail_with;
+    protocol::TaskFailure failed = *fail_with;
     failed.task = key;
     failed.epoch = held.epoch;
     held_.erase(key);
@@ -226,7 +214,7 @@ std::vector<Event> FakeWorker::go_on(const JobId& job) {
   next_.erase(ready);
   Held& held = held_[next.task];
   held.epoch = next.epoch;
-  held.run = protocol::Run{next.task, next.epoch, {}, next.digests_only, next.kept};
+  held.run = Step{next.task, next.epoch, {}, next.digests_only, {}, next.kept};
   for (const std::string& input : next.shared) {
     held.run->inputs.push_back(made.at(input).first);
     held.received[input] = made.at(input).second;
@@ -243,13 +231,12 @@ std::vector<Event> FakeWorker::results(const TaskKey& key, const Held& held) {
   protocol::TaskDone done{key, held.epoch, {}, compute_us, 0, made_of};
   for (const auto& [ref, data] : held.outputs) {
     done.outputs.push_back(ref);
-    if (held.run && std::ranges::count(held.run->shared, protocol::kSecureDigests) > 0 &&
+    if (held.run && std::ranges::count(held.run->kept, protocol::kSecureDigests) > 0 &&
         !withholds_secure_digests) {
       done.outputs.push_back({std::string(protocol::kSecureDigests) + ref.tensor, 0,
                               seal::secure_digest_of(data.bytes())});
     }
-    if (held.run &&
-        (held.run->digests_only || std::ranges::count(held.run->shared, ref.tensor) > 0))
+    if (held.run && (held.run->digests_only || std::ranges::count(held.run->kept, ref.tensor) > 0))
       continue;
     const Blob sent = send_instead ? send_instead(data) : data;
     const std::uint64_t stream = ++last_stream_;

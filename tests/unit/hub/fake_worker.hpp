@@ -14,6 +14,13 @@
 namespace hyps::hub {
 
 using protocol::TaskKey;
+using Step = protocol::TaskAssignment::Step;
+
+// The first step of an assignment, or null for another message.
+inline const Step* step_in(const std::optional<protocol::Message>& message) {
+  const auto* assignment = message ? std::get_if<protocol::TaskAssignment>(&*message) : nullptr;
+  return assignment == nullptr ? nullptr : &assignment->steps.front();
+}
 
 // What a partition makes of its inputs, by tensor. The oracle of whole runs too.
 std::map<std::string, Blob> compute(const partition::Partition& partition,
@@ -30,6 +37,7 @@ class FakeWorker {
   std::vector<Event> on_input(const TaskKey& key, Epoch epoch, const std::string& tensor,
                               const Blob& data, Milliseconds now);
   std::vector<Event> heartbeat(Milliseconds now);
+  void do_everything() { fuses = goes_on = asks_for_shared = true; }
   [[nodiscard]] std::size_t kept() const { return kept_.size(); }  // results, in case
   [[nodiscard]] Peer peer() const { return {bus::Role::worker, info.id.text}; }
 
@@ -37,13 +45,14 @@ class FakeWorker {
   std::optional<protocol::Assign> assign;
   std::map<TaskKey, int> computed;
   // Tests may have it fail, or keep its results to itself.
-  std::optional<protocol::TaskFailed> fail_with;
+  std::optional<protocol::TaskFailure> fail_with;
   bool mute = false;
+  // Most tests follow one task at a time, so these three are off by default.
   bool fuses = false;
-  bool keeps_bands = false;
-  bool is_current = false;  // It has all capabilities of this release, instead of those above.
+  bool goes_on = false;  // Otherwise it drops chained steps, and the hub assigns them again.
+  bool asks_for_shared = false;  // Otherwise it waits for a shared input that it lacks.
+  std::vector<std::string> sources;
   Milliseconds input_timeout{5000};
-  bool goes_on = false;             // takes GoOn
   std::uint64_t compute_us = 1500;  // that each task takes, as it says
   bool lie_about_digests = false;
   // What it makes of a right output before it announces and sends it; of what it has announced.
@@ -56,7 +65,7 @@ class FakeWorker {
  private:
   struct Held {
     Epoch epoch = 0;
-    std::optional<protocol::Run> run;
+    std::optional<Step> run;
     std::map<std::string, Blob> received;
     std::vector<std::pair<protocol::TensorRef, Blob>> outputs;
     Milliseconds touched{0};
@@ -71,7 +80,7 @@ class FakeWorker {
 
   const partition::Plan* plan_;
   std::map<TaskKey, Held> held_;
-  std::vector<protocol::TaskAssignment::Step> next_;
+  std::vector<Step> next_;
   struct Kept {
     TaskKey made_by;
     Blob data;

@@ -74,7 +74,7 @@ TEST_F(Fusion, KeepsOutputsOnRequestAndForArrays) {
   }
 }
 
-TEST_F(Fusion, AJobFallsBackWhenItsWorkerReturnsWithAnEarlierRelease) {
+TEST_F(Fusion, AJobFallsBackWhenItsWorkerReturnsAsANestedCluster) {
   send("job");
   for (const char* id : {"w3", "w2", "w1"}) w.kill_worker(id);
   w.start_worker("w1");
@@ -91,7 +91,7 @@ TEST_F(Fusion, AnUnusedWorkerIsExplained) {
               testing::ContainsRegex("2 workers unused: outside the safe zone.*join HUB --safe"));
 }
 
-TEST_F(Fusion, OneWorkerOfAnEarlierReleaseDoesNotEndIt) {
+TEST_F(Fusion, OneNestedClusterDoesNotEndIt) {
   w.kill_worker("w1");
   w.start_worker("w1");
   pass(200);

@@ -1,7 +1,9 @@
 // The status and the metrics show failed cameras and stopped gateways.
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include "common/base/json.hpp"
+#include "common/cluster/protocol/version.hpp"
 #include "services/hub/api/metrics.hpp"
 #include "world.hpp"
 
@@ -29,7 +31,8 @@ class GatewayHealth : public testing::Test {
     for (const auto& [name, why] : problems) {
       health["cameras"][name] = {{"state", why.empty() ? "online" : "failed"}, {"problem", why}};
     }
-    publish(gateway + "/beat", json{{"health", health}}.dump());
+    publish(gateway + "/beat",
+            json{{"protocol", protocol::kProtocolVersion}, {"health", health}}.dump());
   }
   // The retained status, so that a change that is not published fails the test.
   json status() {
@@ -98,16 +101,19 @@ TEST_F(GatewayHealth, ARestartedHubWaitsForTheGatewaysBeforeItComplains) {
   EXPECT_THAT(problem(), testing::AllOf(HasSubstr("gateway pi"), HasSubstr("camera door")));
 }
 
-TEST_F(GatewayHealth, CamerasOfAnEarlierReleaseAreUnknownInsteadOfFailed) {
-  define("door");
-  for (int i = 0; i < 40; ++i) publish("pi/beat", R"({"id": "pi", "ffmpeg": true})");
+TEST_F(GatewayHealth, NamesAGatewayOfAnotherProtocol) {
+  publish("pi/beat", R"({"id": "pi", "health": {"api": true, "cameras": {}}})");
+  EXPECT_EQ(
+      problem(),
+      fmt::format(
+          "gateway pi: its machine speaks protocol 1, and the hub speaks {}; upgrade its machine",
+          protocol::kProtocolVersion));
+  beat("pi", {});
   EXPECT_EQ(problem(), "");
-  EXPECT_EQ(status()["cameras"]["unknown"], 1);
-  EXPECT_THAT(metrics(), Not(HasSubstr("door")));
 }
 
 TEST_F(GatewayHealth, ReportsTheFailuresOfAnApi) {
-  json counts{{"requests", 9}, {"late", 2}, {"failed", 1}};  // As release 0.4.0 sends them.
+  json counts{{"requests", 9}, {"late", 2}, {"failed", 1}};
   beat("pi", {}, {{"api", true}, {"problem", ""}, {"zmq", counts}});
   EXPECT_EQ(status()["gateways"][0]["zmq"]["last_request_unix_ms"], 0);
   counts["last_request_unix_ms"] = 1'700'000'000'000;
@@ -127,7 +133,11 @@ TEST_F(GatewayHealth, ManyFailuresAndMalformedHeartbeatsGiveAShortProblem) {
   EXPECT_THAT(problem(),
               HasSubstr("cameras camera0, camera10, camera15, camera20, and 6 more: 0x"));
   EXPECT_LT(problem().size(), 1200U);
-  for (const char* text : {"", "[]", R"({"health": 7})", R"({"health": {"api": true}})"}) {
+  const auto with = [](const json& health) {
+    return json{{"protocol", protocol::kProtocolVersion}, {"health", health}}.dump();
+  };
+  for (const std::string& text :
+       {std::string(), std::string("[]"), with(7), with({{"api", true}})}) {
     publish("pi/beat", text);
     EXPECT_THAT(problem(), HasSubstr("gateway pi: its heartbeat is malformed")) << text;
   }

@@ -151,7 +151,8 @@ TEST_F(Incident, AFailedJobIsOneUnlessItsImageIsAtFault) {
   begin();
   for (const bool is_permanent : {true, false}) {
     for (auto& [id, worker] : w.workers)
-      worker.fail_with = protocol::TaskFailed{{}, 0, is_permanent, "no"};
+      worker.fail_with = protocol::TaskFailure{
+          {}, 0, is_permanent ? FailureCode::bad_input : FailureCode::task_failed, "no"};
     w.infer(is_permanent ? "bad" : "unlucky");
     w.settle();
   }

@@ -246,7 +246,9 @@ TEST_F(FaultyReplica, AFailureOfAnotherEpochIsStale) {
   const FromPeer vote = first_vote();
   const auto& done = std::get<protocol::TaskDone>(vote.message);
   w.step(vote);
-  w.from_worker(vote.peer.id, protocol::TaskFailed{done.task, done.epoch + 1, false, "no memory"});
+  w.from_worker(vote.peer.id,
+                protocol::TaskFailure{done.task, done.epoch + 1, protocol::FailureCode::task_failed,
+                                      "no memory"});
   EXPECT_TRUE(w.state().workers.at(WorkerId(vote.peer.id)).credits.contains(done.task));
   expect_right_result();
 }
@@ -279,7 +281,8 @@ Event distort(const Peer& peer, protocol::TaskDone done, Random& random) {
   const std::string tensor = done.outputs.at(0).tensor;
   switch (random.below(8)) {
     case 0:
-      return FromPeer{peer, protocol::TaskFailed{done.task, done.epoch, false, "no memory"}};
+      return FromPeer{peer, protocol::TaskFailure{done.task, done.epoch,
+                                                  protocol::FailureCode::task_failed, "no memory"}};
     case 1:
       return FromPeer{peer, protocol::Lacking{done.task, done.epoch}};
     case 2:
@@ -315,7 +318,7 @@ TEST(FaultyWorkers, NoMessageCausesAViolation) {
     for (const char* id : {"w1", "w2", "w3"}) {
       if (seed % 6 == 0 && !w.alive.empty()) break;  // One worker gets whole chains.
       w.add_worker(id, true);
-      w.workers.at(id).is_current = true;
+      w.workers.at(id).do_everything();
       for (const Event& event : w.workers.at(id).hello()) w.step(event);
     }
     w.deploy();

@@ -18,13 +18,13 @@ class HubJobs : public testing::Test {
   void run_until_given(const std::string& partition) {
     for (int i = 0; i < 10'000; ++i) {
       if (!w.network.empty() && w.network.front().message) {
-        const auto* run = std::get_if<protocol::Run>(&*w.network.front().message);
+        const auto* run = step_in(w.network.front().message);
         if (run != nullptr && run->task.partition.text == partition) return;
       }
       ASSERT_TRUE(w.deliver_next()) << partition << " was never given";
     }
   }
-  protocol::Run given() { return std::get<protocol::Run>(*w.network.front().message); }
+  Step given() { return *step_in(w.network.front().message); }
 
   World w;
 };
@@ -212,7 +212,7 @@ TEST_F(HubJobs, ResultOfOtherInputsIsAnsweredWithTheOrder) {
   w.step(
       FromPeer{w.workers.at("w1").peer(), protocol::TaskDone{run.task, run.epoch, {}, 1, 1, {}}});
   ASSERT_FALSE(w.network.empty());
-  EXPECT_EQ(std::get<protocol::Run>(*w.network.front().message).inputs, run.inputs);
+  EXPECT_EQ(given().inputs, run.inputs);
 }
 
 TEST_F(HubJobs, ResultOfAFinishedJobIsForgottenByTheWorker) {
@@ -358,7 +358,8 @@ TEST_F(HubStream, OfLargeTasksAWorkerHasNoMoreThanItsMemoryBears) {
 }
 
 TEST_F(HubJobs, PermanentFailureFailsTheJobAtOnceWithItsMessage) {
-  w.workers.at("w1").fail_with = protocol::TaskFailed{{}, 0, true, "this is no image"};
+  w.workers.at("w1").fail_with =
+      protocol::TaskFailure{{}, 0, protocol::FailureCode::bad_input, "this is no image"};
   w.infer("job1");
   w.settle();
   ASSERT_EQ(w.answers("job1").size(), 1U);
@@ -370,7 +371,8 @@ TEST_F(HubJobs, PermanentFailureFailsTheJobAtOnceWithItsMessage) {
 
 TEST_F(HubJobs, TransientFailureIsTriedAgainSoManyTimes) {
   auto& worker = w.workers.at("w1");
-  worker.fail_with = protocol::TaskFailed{{}, 0, false, "out of memory"};
+  worker.fail_with =
+      protocol::TaskFailure{{}, 0, protocol::FailureCode::task_failed, "out of memory"};
   w.infer("job1");
   for (int i = 0; i < 3; ++i) {
     w.run_dry();
@@ -381,7 +383,8 @@ TEST_F(HubJobs, TransientFailureIsTriedAgainSoManyTimes) {
   w.settle();
   EXPECT_EQ(w.answers("job1").at(0)["state"], "done");
 
-  worker.fail_with = protocol::TaskFailed{{}, 0, false, "out of memory"};
+  worker.fail_with =
+      protocol::TaskFailure{{}, 0, protocol::FailureCode::task_failed, "out of memory"};
   w.infer("job2");
   w.settle(60'000);
   EXPECT_EQ(w.answers("job2").at(0)["state"], "failed");
@@ -391,7 +394,8 @@ TEST_F(HubJobs, TransientFailureIsTriedAgainSoManyTimes) {
 }
 
 TEST_F(HubJobs, FailingJobDoesNotHoldUpOthers) {
-  w.workers.at("w1").fail_with = protocol::TaskFailed{{}, 0, true, "bad"};
+  w.workers.at("w1").fail_with =
+      protocol::TaskFailure{{}, 0, protocol::FailureCode::bad_input, "bad"};
   w.infer("job1");
   w.run_dry();
   w.workers.at("w1").fail_with.reset();
@@ -402,7 +406,8 @@ TEST_F(HubJobs, FailingJobDoesNotHoldUpOthers) {
 }
 
 TEST_F(HubJobs, MessageWithBytesThatAreNoUtf8DoesNotBreakTheAnswer) {
-  w.workers.at("w1").fail_with = protocol::TaskFailed{{}, 0, true, "bad \xff\xfe"};
+  w.workers.at("w1").fail_with =
+      protocol::TaskFailure{{}, 0, protocol::FailureCode::bad_input, "bad \xff\xfe"};
   w.infer("job1");
   w.settle();
   EXPECT_EQ(w.answers("job1").at(0)["state"], "failed");

@@ -72,29 +72,18 @@ TEST_F(HubLiveness, ManagersAreToldHowFastWorkersAre) {
   w.from_worker("stranger", pace);
   w.to_manager.clear();
   for (int i = 0; i < 20; ++i) w.advance(100);
-  const protocol::Paces* paces = nullptr;
-  for (const auto& message : w.to_manager) {
-    if (std::holds_alternative<protocol::Snapshot>(message)) break;
-    if (const auto* told = std::get_if<protocol::Paces>(&message)) paces = told;
-  }
-  ASSERT_NE(paces, nullptr) << "before the snapshot";
-  EXPECT_EQ(paces->workers, (std::vector<protocol::WorkerPace>{{WorkerId("w1"), pace}}));
+  const auto workers = w.snapshot().workers;
+  ASSERT_EQ(workers.size(), 2U);
+  EXPECT_EQ(workers[0].pace, pace);
+  EXPECT_EQ(workers[1].pace, protocol::Pace());
   EXPECT_DOUBLE_EQ(w.query("worker", "w1").value("gflops", 0.0), 25);
-  w.start_worker("w1");  // of 0.1.0 now: it tells none, and reads no palettes
-  w.run_dry();
-  EXPECT_FALSE(w.state().workers.at(WorkerId("w1")).pace.has_value());
 }
 
 TEST_F(HubLiveness, ManagersAreToldWhatLinksCarryAlsoAfterARestart) {
   const auto told = [&] {
     w.to_manager.clear();
     for (int i = 0; i < 20; ++i) w.advance(100);
-    protocol::Condition condition;
-    for (const auto& message : w.to_manager) {
-      const auto* all = std::get_if<protocol::Conditions>(&message);
-      if (all != nullptr && !all->workers.empty()) condition = all->workers.at(0).condition;
-    }
-    return condition;
+    return w.snapshot().workers.at(0).condition;
   };
   w.from_worker("w1", protocol::Condition{.arriving_rate = 4'600'000, .slowdown = std::nan("")});
   w.from_worker("w1", protocol::Condition{.arriving_rate = 4'000'000, .slowdown = 1.5});
@@ -129,10 +118,8 @@ TEST_F(HubLiveness, AWorkerIsDrainedUntilItStartsAnew) {
   const auto told = [&] {
     for (int i = 0; i < 20; ++i) w.advance(100);
     std::vector<WorkerId> workers;
-    for (const auto& message : w.to_manager) {
-      if (const auto* draining = std::get_if<protocol::Draining>(&message)) {
-        workers = draining->workers;
-      }
+    for (const protocol::WorkerState& worker : w.snapshot().workers) {
+      if (worker.draining) workers.push_back(worker.info.id);
     }
     return workers;
   };

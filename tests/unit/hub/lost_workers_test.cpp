@@ -18,7 +18,8 @@ TEST(FailingWorker, IsNamedAndTriedAgainAfterAGrowingPause) {
     }
     return w.query("status").value("problem", "");
   };
-  w.workers.at("w1").fail_with = protocol::TaskFailed{{}, 0, false, "no memory"};
+  w.workers.at("w1").fail_with =
+      protocol::TaskFailure{{}, 0, protocol::FailureCode::task_failed, "no memory"};
   w.infer("first");
   EXPECT_EQ(problem_after(9), "the worker w1 cannot run net: ingest keeps failing: no memory");
   EXPECT_EQ(problem_after(60), "");
@@ -29,28 +30,23 @@ TEST(FailingWorker, IsNamedAndTriedAgainAfterAGrowingPause) {
   EXPECT_EQ(problem_after(1), "");
 }
 
-protocol::HealthReport report_of(const World& w, std::vector<protocol::WorkerProblem> problems) {
-  return {{.incarnation = w.workers.at("w1").info.incarnation}, std::move(problems)};
+protocol::Heartbeat report_of(const World& w, std::vector<protocol::WorkerProblem> problems) {
+  return {.incarnation = w.workers.at("w1").info.incarnation, .problems = std::move(problems)};
 }
 
 TEST(FailingWorker, IsAvoidedHoweverLongItsOtherProblemsAre) {
   const std::string other(300, 'x');
-  for (const bool is_current : {true, false}) {
-    World w;
-    w.add_worker("w1", true);
-    w.deploy();
-    auto report = report_of(
-        w, {{protocol::ProblemCode::cannot_load, other, PlanId("a"), PartitionName("v01")},
-            {protocol::ProblemCode::cannot_load, "cannot be loaded: full", w.plan.id(),
-             PartitionName("v01")}});
-    if (!is_current)
-      report.heartbeat.problem = "a/v01 cannot be loaded: " + other + "; " + w.plan.id().text +
-                                 "/v01 cannot be loaded: full";
-    is_current ? w.from_worker("w1", report) : w.from_worker("w1", report.heartbeat);
-    w.advance(100);
-    EXPECT_EQ(w.query("status")["problem"],
-              "the worker w1 cannot run net: v01 cannot be loaded: full");
-  }
+  World w;
+  w.add_worker("w1", true);
+  w.deploy();
+  auto report =
+      report_of(w, {{protocol::ProblemCode::cannot_load, other, PlanId("a"), PartitionName("v01")},
+                    {protocol::ProblemCode::cannot_load, "cannot be loaded: full", w.plan.id(),
+                     PartitionName("v01")}});
+  w.from_worker("w1", report);
+  w.advance(100);
+  EXPECT_EQ(w.query("status")["problem"],
+            "the worker w1 cannot run net: v01 cannot be loaded: full");
 }
 
 TEST(FailingWorker, IsNotExcusedByTheMissingFileOfAnotherModel) {
@@ -59,7 +55,8 @@ TEST(FailingWorker, IsNotExcusedByTheMissingFileOfAnotherModel) {
   w.deploy();
   const_cast<State&>(w.state()).workers.note_missing(WorkerId("w1"),
                                                      digest_of(std::string_view("other")));
-  w.workers.at("w1").fail_with = protocol::TaskFailed{{}, 0, false, "the card is full"};
+  w.workers.at("w1").fail_with =
+      protocol::TaskFailure{{}, 0, protocol::FailureCode::task_failed, "the card is full"};
   w.infer("job");
   w.settle();
   EXPECT_EQ(w.state().health.avoided().size(), 1U);

@@ -73,8 +73,8 @@ TEST_F(Metrics, AreListedForPeople) {
   w.request(protocol::PutRecord{1, "camera/door", "{}"});
   w.request(protocol::PutRecord{2, "accelerator/coral",
                                 R"({"name": "coral", "address": "zmq://pc:1", "model": "net"})"});
-  w.step(ForeignMessage{"hyps/gateway/pi/beat", Blob::copy_of(R"({"health": {"api": true,
-      "cameras": {}, "zmq": {"requests": 0, "late": 0, "failed": 0}}})")});
+  w.step(ForeignMessage{"hyps/gateway/pi/beat",
+                        heartbeat_with({{"zmq", {{"requests", 0}, {"late", 0}, {"failed", 0}}}})});
   w.advance(500);
   const std::string table = table_of(text());
   const auto readme = read_file(test::source_dir() / "deploy/grafana/README.md", 1U << 20U);

@@ -44,8 +44,8 @@ TEST_F(PacesOfModels, AreToldAfterSomeRunsAndWhenTheyHaveChanged) {
   EXPECT_DOUBLE_EQ(told(), 10);
   w.advance(1000);
   w.run_dry();
-  const protocol::Message paces = protocol::ModelPaces{{{kNet, WorkerId("w1"), 10}}};
-  EXPECT_THAT(w.to_manager, testing::Contains(paces));
+  EXPECT_THAT(w.snapshot().reports.at(0).paces,
+              testing::ElementsAre(protocol::ModelPace{WorkerId("w1"), 10}));
   compute(3, 200);
   EXPECT_DOUBLE_EQ(told(), 10) << "it may be a moment";
   compute(8, 200);
@@ -95,10 +95,7 @@ TEST_F(PacesOfModels, ComeWithTheMedianTimeOfEachStep) {
     w.from_manager(protocol::ManagerHello{"manager"});
     w.advance(1000);
     w.run_dry();
-    for (const protocol::Message& message : w.to_manager) {
-      if (const auto* costs = std::get_if<protocol::ObservedCosts>(&message)) return costs->steps;
-    }
-    return std::vector<protocol::StepTime>();
+    return w.snapshot().reports.at(0).costs.steps;
   };
   const auto take = [](double seconds) {
     using testing::Field;

@@ -257,7 +257,8 @@ TEST_F(HubModels, JobsWaitForAPlanAndFailWhenThereWillBeNone) {
   w.infer("job1");
   w.run_dry();
   EXPECT_EQ(w.query("job", "job1")["state"], "waiting");
-  w.from_manager(protocol::ModelFailed{kNet, {model}, true, "conv1 fits nowhere"});
+  w.from_manager(
+      protocol::ModelFailed{kNet, {model}, protocol::ModelWait::nothing, "conv1 fits nowhere"});
   EXPECT_EQ(w.query("job", "job1")["state"], "failed");
   EXPECT_NE(w.answers("job1").at(0)["error"].get<std::string>().find("conv1"), std::string::npos);
   w.infer("job2");

@@ -22,8 +22,8 @@ class SizesOfPictures : public testing::Test {
     w.run_dry();
   }
   std::uint64_t told() {
-    const protocol::PictureSizes sizes = picture_sizes(w.state());
-    return sizes.models.empty() ? 0 : sizes.models.front().bytes;
+    w.from_manager(protocol::ManagerHello{"m1"});
+    return w.snapshot().reports.at(0).picture_bytes;
   }
 
   World w{counted_config()};
@@ -35,8 +35,7 @@ class SizesOfPictures : public testing::Test {
 TEST_F(SizesOfPictures, AreToldWhenTheyHaveChanged) {
   EXPECT_EQ(told(), 0U);
   ask(1000);
-  const protocol::Message sizes = protocol::PictureSizes{{{ModelName("net"), 1000}}};
-  EXPECT_THAT(w.to_manager, testing::Contains(sizes));
+  EXPECT_EQ(w.snapshot().reports.at(0).picture_bytes, 1000U);
   w.to_manager.clear();
   for (const std::size_t bytes : {1200, 800, 1300}) ask(bytes);
   EXPECT_EQ(told(), 1000U);

@@ -101,11 +101,8 @@ TEST_F(PipelineStages, ALinkThatIsFirstMeasuredInAStreamIsJudgedByItsOtherDirect
 TEST_F(PipelineStages, ManagersLearnWhereTheHubRuns) {
   w_.from_manager(protocol::ManagerHello{"manager"});
   w_.advance(1000);
-  const protocol::Paces paces{{{WorkerId(), {.cores = 4, .machine = "pi1"}}}};
-  EXPECT_TRUE(std::ranges::any_of(w_.to_manager, [&](const protocol::Message& message) {
-    const auto* sent = std::get_if<protocol::Paces>(&message);
-    return sent != nullptr && *sent == paces;
-  }));
+  EXPECT_EQ(w_.snapshot().hub.machine, "pi1");
+  EXPECT_EQ(w_.snapshot().hub.cores, 4);
   EXPECT_EQ(w_.query("status")["machine"], "pi1");
 }
 

@@ -61,37 +61,6 @@ TEST_F(HubQueries, AJobSaysWhatItWaitsFor) {
   EXPECT_EQ(w.query("job", "job1")["waits_for"], json::array());
 }
 
-TEST(HubReleases, WorkersOf010AreNotGivenWhatTheyDoNotKnow) {
-  World w;
-  w.add_worker("w1", true);
-  w.run_dry();
-  auto& info = w.workers.at("w1").info;
-  info.isa = "avx2";
-  info.arithmetic = "0.1.0";
-  for (const Event& event : w.workers.at("w1").hello()) w.step(event);
-  partition::add_picture(w.plan, {partition::kPictureTensor, cnn::DType::f32, {8}});
-  w.deploy();
-  w.beat();
-  w.run_dry();
-  w.infer("job1", "image");
-  w.run_dry();
-  EXPECT_EQ(w.query("job", "job1")["waits_for"],
-            json::array({"ingest: w1 runs an earlier release, which cannot compute it"}));
-}
-
-// Workers of 0.1.0 say nothing but that beside their ISA; two of them may differ in it.
-TEST_F(HubQueries, AnArithmeticNamesItsIsaOnce) {
-  const auto arithmetic_of = [&](const std::string& isa, const std::string& said) {
-    auto& info = w.workers.at("w1").info;
-    info.isa = isa;
-    info.arithmetic = said;
-    for (const Event& event : w.workers.at("w1").hello()) w.step(event);
-    return w.query("worker", "w1")["arithmetic"];
-  };
-  EXPECT_EQ(arithmetic_of("avx2", "0.1.0"), "avx2 0.1.0");
-  EXPECT_EQ(arithmetic_of("avx2", "avx2 oneDNN 2.6.3 r1"), "avx2 oneDNN 2.6.3 r1");
-}
-
 TEST_F(HubQueries, ModelsAndPartitionsHaveAllTheirKeys) {
   finish("job1");
   const json model = w.query("models")["models"][0];

@@ -22,7 +22,7 @@ class Quorum : public testing::Test {
     w_.plan.partitions[are_safe ? 1 : 2].replication = replication;
     w_.add_worker("keeper", true);
     for (const std::string& id : holders) w_.add_worker(id, are_safe);
-    for (auto& [id, worker] : w_.workers) worker.is_current = true;
+    for (auto& [id, worker] : w_.workers) worker.do_everything();
     greet();
     w_.deploy();
     protocol::SetRoutes set{w_.state().plans.begin()->first, {}, ""};

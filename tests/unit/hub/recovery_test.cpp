@@ -89,7 +89,7 @@ TEST(HubRecovery, AssignmentThatWasLostOnTheWayIsSentAgainBeforeTheTask) {
   for (const auto& packet : w->network) {
     if (!packet.message) continue;
     if (std::holds_alternative<protocol::Assign>(*packet.message)) assigned.insert(packet.worker);
-    if (!std::holds_alternative<protocol::Run>(*packet.message)) continue;
+    if (!std::holds_alternative<protocol::TaskAssignment>(*packet.message)) continue;
     ++runs;
     EXPECT_TRUE(assigned.contains(packet.worker)) << packet.worker;
   }

@@ -63,7 +63,7 @@ TEST_F(HubRelays, RunComesOnlyWhenTheResultIsStored) {
   w->deliver_next();
   ASSERT_EQ(w->times_relayed("x"), 1U);
   const auto is_run_of_v01 = [](const World::Packet& packet) {
-    const auto* run = packet.message ? std::get_if<protocol::Run>(&*packet.message) : nullptr;
+    const auto* run = step_in(packet.message);
     return run != nullptr && run->task.partition.text == "v01";
   };
   EXPECT_EQ(std::count_if(w->network.begin(), w->network.end(), is_run_of_v01), 0);

@@ -37,7 +37,9 @@ class Retention : public testing::Test {
     const PlanState& plan = w_->state().plans.begin()->second;
     const auto& route = plan.routes.at(PartitionName("ingest")).front();
     const protocol::TaskKey key{JobId(job), plan.id, PartitionName("ingest")};
-    w_->from_worker(route.worker.text, protocol::TaskFailed{key, route.epoch, true, "no image"});
+    w_->from_worker(
+        route.worker.text,
+        protocol::TaskFailure{key, route.epoch, protocol::FailureCode::bad_input, "no image"});
     for (auto& [id, worker] : w_->workers) worker.mute = false;
     w_->settle();
   }

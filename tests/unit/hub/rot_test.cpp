@@ -56,10 +56,10 @@ class HubRot : public testing::Test {
     w.disk.rot(file_part_key(file.digest, offset), std::nullopt);
   }
   std::string problem() { return w.query("model", "net")["problem"]; }
-  const protocol::Damaged* told_managers() {
+  const protocol::Snapshot* told_managers() {
     w.advance(100);
     for (auto message = w.to_manager.rbegin(); message != w.to_manager.rend(); ++message) {
-      if (const auto* damaged = std::get_if<protocol::Damaged>(&*message)) return damaged;
+      if (const auto* damaged = std::get_if<protocol::Snapshot>(&*message)) return damaged;
     }
     return nullptr;
   }
@@ -90,7 +90,7 @@ TEST_F(HubRot, AManagerIsToldAndJobsThatWaitGoOnOnceItIsMadeAgain) {
   w.from_worker("w1", protocol::PartGet{file_of("v01").digest, 0});
   const auto* damaged = told_managers();
   ASSERT_NE(damaged, nullptr);
-  EXPECT_EQ(damaged->plans, std::vector<PlanId>{w.plan.id()});
+  EXPECT_EQ(damaged->damaged, std::vector<PlanId>{w.plan.id()});
   w.infer("job1");
   w.run_dry();
   EXPECT_EQ(w.computed("job1", "ingest"), 1);
@@ -104,7 +104,7 @@ TEST_F(HubRot, AManagerIsToldAndJobsThatWaitGoOnOnceItIsMadeAgain) {
   EXPECT_EQ(problem(), "");
   damaged = told_managers();
   ASSERT_NE(damaged, nullptr);
-  EXPECT_TRUE(damaged->plans.empty());
+  EXPECT_TRUE(damaged->damaged.empty());
   w.settle();
   ASSERT_EQ(w.answers("job1").size(), 1U);
   EXPECT_EQ(w.answers("job1")[0]["top"], w.expected_top("image"));
@@ -150,7 +150,7 @@ TEST_F(HubRot, AModelsOwnFileIsNamedAndDeployedAgain) {
   scrub_all();
   EXPECT_THAT(problem(), HasSubstr("model.onnx is damaged: run `hyps deploy` again"));
   const auto* damaged = told_managers();
-  EXPECT_TRUE(damaged == nullptr || damaged->plans.empty()) << "nothing to make it from";
+  EXPECT_TRUE(damaged == nullptr || damaged->damaged.empty()) << "nothing to make it from";
   w.infer("job1");
   w.request(protocol::PartPut{model.digest, model.bytes, 0, Blob::copy_of("the model")});
   w.request(protocol::Deploy{9, ModelName("net"), {model}, ""});

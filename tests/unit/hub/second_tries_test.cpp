@@ -35,8 +35,8 @@ class SecondTry : public testing::Test {
     }
     w.from_manager(set);
   }
-  void fail_with(const char* worker, const char* text) {
-    w.workers.at(worker).fail_with = protocol::TaskFailed{{}, 0, true, text};
+  void fail_with(const char* worker, FailureCode code) {
+    w.workers.at(worker).fail_with = protocol::TaskFailure{{}, 0, code, "it cannot"};
   }
   std::string outcome() {
     w.settle();
@@ -44,8 +44,8 @@ class SecondTry : public testing::Test {
     return answer.value("error_code", answer["state"]);
   }
 
-  static constexpr const char* kTooLarge = "it needs 36.0 MB to be decoded";
-  static constexpr const char* kOverflow = "the scores are NaN or infinite";
+  static constexpr FailureCode kTooLarge = FailureCode::no_memory;
+  static constexpr FailureCode kOverflow = FailureCode::not_finite;
   World w;
 };
 
@@ -88,13 +88,10 @@ TEST_F(SecondTry, TheClusterIsAtFaultWhileTheLargerWorkerIsAway) {
 
 TEST_F(SecondTry, AnOverflowOnOneWorkerCostsNoResult) {
   begin();
-  // Workers before 0.7.0 report such a result as done.
-  w.workers.at("w1").lie = [](const Blob& right) {
-    return right.text().starts_with('{')
-               ? Blob::of(std::string(R"({"top":[{"id":0,"score":null}]})"))
-               : wrong(right);
-  };
+  w.workers.at("w1").lie = wrong;
   w.infer("job");
+  while (w.events("job", "started").back()["partition"] != "report") ASSERT_TRUE(w.deliver_next());
+  fail_with("w1", kOverflow);
   w.pass(500);
   add_backups();
   ASSERT_EQ(outcome(), "done");

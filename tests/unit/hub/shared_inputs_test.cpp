@@ -21,10 +21,10 @@ class HubSharing : public testing::Test {
     w->deploy();
   }
   // Delivers until the worker has been given both slices.
-  protocol::Run run_until_shared() {
+  Step run_until_shared() {
     for (int i = 0; i < 10'000 && w->deliver_next(); ++i) {
       for (const auto& packet : w->network) {
-        const auto* run = packet.message ? std::get_if<protocol::Run>(&*packet.message) : nullptr;
+        const auto* run = step_in(packet.message);
         if (run != nullptr && !run->shared.empty()) return *run;
       }
     }
@@ -92,7 +92,7 @@ TEST_F(HubSharing, WhoBeganAnewHasNothingOfItsFormerLife) {
 TEST_F(HubSharing, WhatTwoSlicesTakeIsSentToTheirWorkerOnce) {
   begin();
   w->infer("job1");
-  const protocol::Run run = run_until_shared();
+  const Step run = run_until_shared();
   EXPECT_EQ(run.task.partition.text, "h02.1");
   EXPECT_EQ(run.shared, std::vector<std::string>{"t"});
   finish();
@@ -120,7 +120,7 @@ TEST_F(HubSharing, WorkersDoNotShareWithEachOther) {
 TEST_F(HubSharing, WhoLacksItIsSentItOnce) {
   begin();
   w->infer("job1");
-  const protocol::Run run = run_until_shared();
+  const Step run = run_until_shared();
   const protocol::Lacking lacking{run.task, run.epoch};
   w->from_worker("w1", protocol::Lacking{lacking.task, lacking.epoch + 1});
   EXPECT_EQ(w->times_sent("t"), 1U) << "of another epoch";

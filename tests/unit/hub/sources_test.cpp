@@ -39,9 +39,14 @@ class Sources : public testing::Test {
   std::vector<protocol::SourceWorker> wanted() {
     std::vector<protocol::SourceWorker> last;
     for (const auto& message : w.to_manager) {
-      if (const auto* told = std::get_if<protocol::SourceWorkers>(&message)) last = told->workers;
+      if (const auto* told = std::get_if<protocol::Snapshot>(&message)) last = told->source_workers;
     }
     return last;
+  }
+  void give_sources(const std::string& worker, std::vector<std::string> sources) {
+    w.workers.at(worker).sources = std::move(sources);
+    for (const Event& event : w.workers.at(worker).hello()) w.step(event);
+    w.run_dry();
   }
   // As the manager does.
   void give_whole_layers(const std::string& worker) {
@@ -72,7 +77,7 @@ class Sources : public testing::Test {
 };
 
 TEST_F(Sources, TheirWorkerGetsTheModelAndComputesTheirPictures) {
-  w.from_worker(own, protocol::Sources{{"door", "no source"}});
+  give_sources(own, {"door", "no source"});
   EXPECT_EQ(w.state().workers.at(WorkerId(own)).sources, std::set<std::string>{"door"});
   photo("other", "garden");
   w.settle();
@@ -94,7 +99,7 @@ TEST_F(Sources, TheirWorkerGetsTheModelAndComputesTheirPictures) {
 }
 
 TEST_F(Sources, OthersHelpWhereTheirWorkerIsBusy) {
-  w.from_worker(own, protocol::Sources{{"door"}});
+  give_sources(own, {"door"});
   give_whole_layers(own);
   w.workers.at(own).mute = true;
   photo("first", "door");

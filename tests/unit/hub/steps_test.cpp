@@ -16,14 +16,14 @@ class VotedSteps : public testing::Test {
     for (const char* id : {"w1", "w2", "w3"}) w.add_worker(id, true);
     w.deploy();
   }
-  void upgrade(const std::string& id, const std::string& processor = "a",
-               const std::string& decoders = "x") {
+  void set_numerics(const std::string& id, const std::string& processor = "a",
+                    const std::string& decoders = "x") {
     FakeWorker& worker = w.workers.at(id);
     worker.info.arithmetic = processor + std::string(protocol::kStepsRevision) + decoders;
     for (const Event& event : worker.hello()) w.step(event);
     w.run_dry();
   }
-  void upgrade_manager() {
+  void route_steps() {
     protocol::SetRoutes set{w.plan.id(), {}, ""};
     for (const auto& part : w.plan.partitions) {
       for (const auto& [id, worker] : w.workers)
@@ -32,9 +32,9 @@ class VotedSteps : public testing::Test {
     w.from_manager(set);
     w.run_dry();
   }
-  void upgrade_all() {
-    for (const char* id : {"w1", "w2", "w3"}) upgrade(id);
-    upgrade_manager();
+  void vote_on_steps() {
+    for (const char* id : {"w1", "w2", "w3"}) set_numerics(id);
+    route_steps();
   }
   // Makes the worker wrong about the given output of every job.
   void corrupt(const std::string& id, std::size_t partition) {
@@ -59,26 +59,15 @@ class VotedSteps : public testing::Test {
   int jobs = 0;
 };
 
-TEST_F(VotedSteps, AStoredPlanServesDuringAnUpgradeAndIsVotedOnAfterwards) {
-  upgrade_manager();
-  upgrade("w1");
-  upgrade("w2");
-  EXPECT_EQ(run(), 1);
-  EXPECT_THAT(status("advice"), testing::ContainsRegex("no vote on ingest, report.*Upgrade w3"));
-  upgrade("w3");
-  EXPECT_EQ(run(), 3);
-  EXPECT_EQ(status("advice"), "[]");
-}
-
 TEST_F(VotedSteps, TheStatusNamesAStepWithTooFewWorkers) {
-  for (const char* id : {"w1", "w2", "w3"}) upgrade(id);
+  for (const char* id : {"w1", "w2", "w3"}) set_numerics(id);
   EXPECT_EQ(run(), 1);
   EXPECT_THAT(status("advice"),
               testing::ContainsRegex("no vote on ingest, report.*needs 3 workers"));
 }
 
 TEST_F(VotedSteps, TheLastWorkerDoesNotDecodeAlone) {
-  upgrade_all();
+  vote_on_steps();
   w.kill_worker("w2");
   w.kill_worker("w3");
   w.infer("job");
@@ -87,20 +76,20 @@ TEST_F(VotedSteps, TheLastWorkerDoesNotDecodeAlone) {
 }
 
 TEST_F(VotedSteps, AWrongReportIsProofOnAnyProcessor) {
-  upgrade_all();
-  upgrade("w1", "b", "y");
+  vote_on_steps();
+  set_numerics("w1", "b", "y");
   corrupt("w1", 2);
   run();
   EXPECT_EQ(status("workers_quarantined"), R"(["w1"])");
 }
 
 TEST_F(VotedSteps, ADifferentImageIsProofOnlyAmongEqualDecoders) {
-  upgrade_all();
-  upgrade("w1", "b", "y");
+  vote_on_steps();
+  set_numerics("w1", "b", "y");
   corrupt("w1", 0);
   run();
   EXPECT_EQ(status("workers_quarantined"), "[]");
-  upgrade("w1", "b", "x");
+  set_numerics("w1", "b", "x");
   run();
   EXPECT_EQ(status("workers_quarantined"), R"(["w1"])");
   // Its right outputs at the later steps do not count towards its release.
@@ -136,8 +125,8 @@ TEST(NetworkThatDecodes, ProvesAWorkerFaultyOnlyAmongEqualDecoders) {
 }
 
 TEST_F(VotedSteps, OnlyAQuorumCanRejectAnImage) {
-  upgrade_all();
-  const protocol::TaskFailed rejection{{}, 0, true, "not an image"};
+  vote_on_steps();
+  const protocol::TaskFailure rejection{{}, 0, protocol::FailureCode::bad_input, "not an image"};
   w.workers.at("w1").fail_with = rejection;
   EXPECT_EQ(run(), 3);
   EXPECT_THAT(status("problem"), testing::HasSubstr("w1 cannot run net"));

@@ -5,11 +5,11 @@
 
 #include "common/base/encoding.hpp"
 #include "common/base/json.hpp"
+#include "services/hub/storage/conversion.hpp"
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/records.hpp"
 #include "services/hub/storage/restore.hpp"
 #include "tests/support/memory_store.hpp"
-#include "tests/unit/protocol/samples.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -80,8 +80,22 @@ std::unique_ptr<store::Store> store_of(const Records& records) {
   return store;
 }
 
+Result<Restored> open(store::Store& store) {
+  HYPS_CHECK(convert_store(store));
+  return read_records(store);
+}
+
+Records records_in(const store::Store& store) {
+  Records records;
+  EXPECT_TRUE(store.scan("", [&](std::string_view key, const Blob& value) {
+    records[std::string(key)] = value.text();
+    return true;
+  }));
+  return records;
+}
+
 void expect_all(const Records& records) {
-  const auto restored = read_records(*store_of(records));
+  const auto restored = open(*store_of(records));
   ASSERT_TRUE(restored.ok()) << restored.error().message;
   EXPECT_EQ(restored->damaged, std::vector<std::string>());
 
@@ -125,43 +139,74 @@ TEST(Stored, by_release_0_1_0_is_read) { expect_all(stored()); }
 
 TEST(Stored, by_a_release_that_has_more_fields_is_read) { expect_all(stored_later()); }
 
-TEST(Stored, is_what_release_0_1_0_reads) {
-  const Records records = stored();
-  const auto restored = read_records(*store_of(records));
-  ASSERT_TRUE(restored.ok());
-  EXPECT_EQ(encode_model(restored->models.at(0)).text(), records.at("m/net"));
-  EXPECT_EQ(encode_model(restored->plans.at(0)).text(), records.at("p/net@0badcafe"));
-  EXPECT_EQ(encode_worker(restored->workers.at(0)).text(), records.at("w/w1"));
-  // JSON: it leaves alone what it does not know.
-  const auto job = parse_json(encode_job(restored->jobs.at(0)).text());
-  const auto read = parse_json(records.at("j/j1"));
-  for (const auto& [key, value] : read.items()) EXPECT_EQ(job.at(key), value) << key;
-  EXPECT_EQ(encode_reputation(restored->reputations.at(WorkerId("w1"))).text(), records.at("r/w1"));
+TEST(Stored, is_converted_once_and_again_after_an_interruption) {
+  const auto store = store_of(stored());
+  ASSERT_TRUE(convert_store(*store));
+  const Records converted = records_in(*store);
+  EXPECT_EQ(converted.at("format"), "3");
+  for (const auto& [key, record] : converted) EXPECT_FALSE(record.starts_with("HYPS")) << key;
+  Records interrupted = converted;
+  interrupted.erase("format");
+  interrupted["w/w1"] = stored().at("w/w1");
+  const auto again = store_of(interrupted);
+  ASSERT_TRUE(convert_store(*again));
+  EXPECT_EQ(records_in(*again), converted);
 }
 
-// Whatever a frame cannot say.
-TEST(Stored, is_json_where_release_0_1_0_could_not_read_it) {
-  const std::string long_text(17U << 20U, 'x');
-  auto model = std::get<protocol::Snapshot>(protocol::test::samples().at(18)).models.at(0);
-  model.problem = long_text;
-  const auto read_model = decode_model(encode_model(model));
-  ASSERT_TRUE(read_model.ok());
-  EXPECT_TRUE(*read_model == model);
-
-  auto worker = protocol::test::sample_worker();
-  worker.isa = long_text;
-  const auto read_worker = decode_worker(encode_worker(worker));
-  ASSERT_TRUE(read_worker.ok());
-  EXPECT_TRUE(*read_worker == worker);
+TEST(Stored, frame_that_is_damaged_is_listed_and_left) {
+  const std::string whole = stored().at("m/net");
+  for (std::size_t at = 4; at < whole.size(); ++at) {
+    std::string flipped = whole;
+    flipped[at] = static_cast<char>(flipped[at] ^ 0x40);
+    for (const std::string& damaged : {flipped, whole.substr(0, at)}) {
+      const auto store = store_of({{"m/net", damaged}});
+      EXPECT_EQ(open(*store).value().damaged.size(), 1U) << at;
+      EXPECT_EQ(records_in(*store).at("m/net"), damaged);
+    }
+  }
 }
 
-TEST(Stored, in_a_newer_format_is_refused_with_advice) {
-  Records records = stored();
-  records["format"] = "2";
-  const auto restored = read_records(*store_of(records));
-  ASSERT_FALSE(restored.ok());
-  EXPECT_EQ(restored.error().kind, ErrorKind::unsupported);
-  EXPECT_NE(restored.error().message.find("start that release again"), std::string::npos);
+TEST(Stored, models_keep_what_only_their_texts_said) {
+  const auto restored = open(*store_of({
+      {"m/a", R"({"name": "a", "state": "waiting", "problem": "it fits nowhere: 1 GB"})"},
+      {"m/b", R"({"name": "b", "state": "waiting", "problem": "waits for a manager to plan it"})"},
+      {"p/a@1", R"({"name": "a", "plan": "a@1", "plan_json": "needs hyps 0.6.0\n{}"})"},
+  }));
+  EXPECT_EQ(restored.value().models.at(0).waits_for, protocol::ModelWait::larger_workers);
+  EXPECT_EQ(restored->models.at(1).waits_for, protocol::ModelWait::plan);
+  EXPECT_EQ(restored->plans.at(0).plan_json, "{}");
+}
+
+TEST(Stored, jobs_keep_what_only_their_texts_said) {
+  nlohmann::json record = parse_json(stored().at("j/j1"));
+  record["state"] = "failed";
+  record["error"] = "v02: 3 workers were lost";
+  record["answer"] = R"({"job":"j1","state":"failed","error":"v02: 3 workers were lost"})";
+  record["timeline"] = parse_json(R"([
+      [1, 1000, 0, "started", "v02", "w2", null, null, "taken from w1, which is busy"],
+      [2, 1001, 1, "vote", "v02", "", null, null, "w1, w2 agree; w3 differs"]])");
+  const auto store = store_of({{"j/j1", record.dump()}});
+  ASSERT_TRUE(convert_store(*store));
+  const JobRecord job = decode_job(store->get("j/j1")).value();
+  EXPECT_EQ(job.summary.error_code, FailureCode::workers_crashed);
+  EXPECT_EQ(parse_json(job.answer), parse_json(R"({"job": "j1", "state": "failed",
+      "error": "v02: 3 workers were lost", "error_code": "workers_crashed", "culprit": "cluster",
+      "retryable": false})"));
+  EXPECT_EQ(job.timeline.at(0).facts, (EventFacts{{}, {}, "w1"}));
+  EXPECT_EQ(job.timeline.at(1).facts, (EventFacts{{"w1", "w2"}, {"w3"}, ""}));
+}
+
+TEST(Stored, in_another_format_is_refused_with_advice) {
+  for (const char* format : {"2", "4"}) {
+    Records records = stored();
+    records["format"] = format;
+    const auto store = store_of(records);
+    const Status status = convert_store(*store);
+    ASSERT_FALSE(status.ok());
+    EXPECT_EQ(status.error().kind, ErrorKind::unsupported);
+    EXPECT_NE(status.error().message.find("start that release again"), std::string::npos);
+    EXPECT_EQ(records_in(*store), records);
+  }
 }
 
 }  // namespace

@@ -85,8 +85,10 @@ TEST_F(Successors, AnswerWhenTheyAreReadyAndNotBefore) {
 
 TEST_F(Successors, ThatCannotBePlannedLeaveTheModelAlone) {
   w_.infer("job1");
-  w_.from_manager(protocol::ModelFailed{kNet, {next_}, true, "conv1 has no weights"});
-  w_.from_manager(protocol::ModelFailed{kNet, {next_}, true, "it comes again"});
+  w_.from_manager(
+      protocol::ModelFailed{kNet, {next_}, protocol::ModelWait::nothing, "conv1 has no weights"});
+  w_.from_manager(
+      protocol::ModelFailed{kNet, {next_}, protocol::ModelWait::nothing, "it comes again"});
   const auto model = w_.query("model", "net");
   EXPECT_EQ(model["state"], "failed");
   EXPECT_EQ(model["problem"], "conv1 has no weights");
@@ -102,7 +104,7 @@ TEST_F(Successors, ThatCannotBePlannedLeaveTheModelAlone) {
 TEST_F(Successors, OfTheSameFilesThatCannotBePlannedLeaveTheModelAlone) {
   const auto files = w_.state().models.at(kNet).files;
   w_.request(protocol::Deploy{4, kNet, files, "", {}, "throughput"});
-  const protocol::ModelFailed failed{kNet, files, true, "no"};
+  const protocol::ModelFailed failed{kNet, files, protocol::ModelWait::nothing, "no"};
   w_.from_manager(failed);
   w_.from_manager(failed);
   EXPECT_EQ(w_.state().models.at(kNet).state, protocol::ModelState::ready);

@@ -42,7 +42,7 @@ class Tiles : public testing::Test {
     parts.back().inputs = {band("y", 0, 4), band("y", 4, 8), band("y", 8, 12)};
     for (const char* id : {"w1", "w2", "w3"}) {
       w.add_worker(id, true);
-      w.workers.at(id).keeps_bands = true;
+      w.workers.at(id).asks_for_shared = true;
       for (const Event& event : w.workers.at(id).hello()) w.step(event);
     }
     w.deploy();

@@ -117,7 +117,7 @@ TEST_F(Voting, AMemberThatHasNotHeardThatItsOutputsAreWantedIsAskedAgain) {
   w.infer("job");
   const auto asks_for_outputs = [&] {
     const auto& message = w.network.front().message;
-    const auto* run = message ? std::get_if<protocol::Run>(&*message) : nullptr;
+    const auto* run = step_in(message);
     return run != nullptr && !run->digests_only && run->task.partition == PartitionName("v01");
   };
   while (!asks_for_outputs()) ASSERT_TRUE(w.deliver_next());

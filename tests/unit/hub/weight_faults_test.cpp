@@ -14,10 +14,9 @@ class WeightFaults : public testing::Test {
     w_.deploy();
   }
   void report(const std::string& worker, std::uint64_t number) {
-    const protocol::Heartbeat heartbeat{.incarnation = w_.workers.at(worker).info.incarnation};
-    w_.from_worker(worker,
-                   protocol::HealthReport{
-                       heartbeat, {}, {number, w_.plan.id(), PartitionName("v01"), 20'000}});
+    w_.from_worker(
+        worker, protocol::Heartbeat{.incarnation = w_.workers.at(worker).info.incarnation,
+                                    .fault = {number, w_.plan.id(), PartitionName("v01"), 20'000}});
     w_.pass(100);
   }
   bool is_avoided(const std::string& worker) {

@@ -23,7 +23,7 @@ class Windows : public testing::Test {
         partition::region_partitions({{"windows", network, 5}, {"crops", network, 4}}, {}, {});
     for (const char* id : {"w1", "w2"}) {
       w.add_worker(id, true);
-      w.workers.at(id).is_current = true;
+      w.workers.at(id).do_everything();
       for (const Event& event : w.workers.at(id).hello()) w.step(event);
     }
     w.deploy();
@@ -76,10 +76,9 @@ TEST_F(Windows, TheImageIsSentToEachWorkerOnce) {
   EXPECT_THAT(receivers, testing::UnorderedElementsAre("w1", "w2"));
 }
 
-TEST_F(Windows, HelloAloneBringsTheirPartitionsUnlessTheReleaseIsTooOld) {
-  w.start_worker("w1");  // These two send no Capabilities.
+TEST_F(Windows, ANestedClusterGetsNoneOfTheirPartitions) {
   w.start_worker("w2");
-  w.workers.at("w2").info.arithmetic = "neon r9";  // Release 0.3.0
+  w.workers.at("w2").info.capabilities = {};
   w.run_dry();
   for (const Event& event : w.workers.at("w2").hello()) w.step(event);
   w.run_dry();
@@ -96,7 +95,7 @@ TEST_F(Windows, ACorruptListRedoesTheLaterTasksOnly) {
   for (const char* id : {"w1", "w2"}) {
     w.kill_worker(id);
     w.start_worker(id);
-    w.workers.at(id).is_current = true;
+    w.workers.at(id).do_everything();
   }
   w.network.clear();
   w.disk.rot(feature_map_key(JobId("job"), "@regions1"), Blob::copy_of("corrupt"));

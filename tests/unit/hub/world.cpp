@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
+#include "common/cluster/protocol/version.hpp"
 #include "services/hub/driver/invariants.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
@@ -323,6 +324,21 @@ void World::start_hub() {
   if (voter_alive) start_voter();
 }
 
+Blob heartbeat_with(nlohmann::json health) {
+  health["api"] = true;
+  health["cameras"] = nlohmann::json::object();
+  return Blob::of(
+      nlohmann::json{{"protocol", protocol::kProtocolVersion}, {"health", health}}.dump());
+}
+
+protocol::Snapshot World::snapshot() const {
+  protocol::Snapshot latest;
+  for (const protocol::Message& message : to_manager) {
+    if (const auto* one = std::get_if<protocol::Snapshot>(&message)) latest = *one;
+  }
+  return latest;
+}
+
 void World::start_voter() {
   voter_alive = true;
   step(FromPeer{kVoter, protocol::VoterHello{"v1"}});
@@ -358,13 +374,11 @@ void World::deploy() {
   const std::string onnx = "the model";
   const protocol::FileRef file{"model.onnx", onnx.size(), digest_of(std::string_view(onnx))};
   request(protocol::PartPut{file.digest, file.bytes, 0, Blob::copy_of(onnx)});
-  const protocol::Deploy order{1, ModelName("net"), {file}, ""};
+  protocol::Deploy order{1, ModelName("net"), {file}, ""};
   const partition::Partition* voted = partition::first_voted(plan);
-  if (voted != nullptr && voted->replication.mode == partition::Replication::Mode::all) {
-    request(protocol::DeployWithOptions{order, protocol::encode_options({.all_replicas = true})});
-  } else {
-    request(order);
-  }
+  order.options.all_replicas =
+      voted != nullptr && voted->replication.mode == partition::Replication::Mode::all;
+  request(order);
   from_manager(protocol::SetPlan{ModelName("net"), {file}, partition::to_json(plan), {}});
   run_dry();
   route_all();

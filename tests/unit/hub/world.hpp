@@ -31,6 +31,9 @@ partition::Plan uncut_plan();
 // Changes the feature map's type to uint8 in all partitions.
 void send_as_levels(partition::Plan& plan, const std::string& tensor);
 
+// The heartbeat of a gateway without cameras, with these further keys of its health.
+Blob heartbeat_with(nlohmann::json health);
+
 // All tasks and jobs count, though they are small: what tests are about that count them.
 inline Config counted_config() {
   Config config;
@@ -91,6 +94,7 @@ class World : bus::Outlet, Rounds::Witness {
   std::deque<Packet> network;
 
   // ---- what was seen ----
+  [[nodiscard]] protocol::Snapshot snapshot() const;  // The latest.
   [[nodiscard]] std::vector<nlohmann::json> answers(const std::string& job) const;
   [[nodiscard]] std::vector<nlohmann::json> events(const std::string& job,
                                                    const std::string& event) const;

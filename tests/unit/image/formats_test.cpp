@@ -8,7 +8,6 @@
 #include "common/base/file.hpp"
 #include "common/base/random.hpp"
 #include "common/vision/image/decoders.hpp"
-#include "common/vision/image/recent_formats.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {
@@ -224,19 +223,6 @@ TEST(Gif, GivesItsFirstFrame) {
   }
   EXPECT_THAT(pixels_in(gif_of({{1, 1, {200, 0, 0}}}, false, /*margin=*/1)).rgb,
               ::testing::ElementsAre(7, 7, 7, 7, 7, 7, 7, 7, 7, 200, 200, 200));
-}
-
-// A file may lose bytes that follow its pixels.
-TEST(RecentFormats, AreRefusedOrIntactWhereverTheyAreCut) {
-  const Image image = red_as_grey(noise(21, 18, 6));
-  for (const std::string& file : {tiff_of(image), tiff_of(image, {.compression = COMPRESSION_LZW}),
-                                  bmp_of(image), bmp_of(image, 8), gif_of({image})}) {
-    for (std::size_t size = 0; size < file.size(); ++size) {
-      const auto decoded = decode(Blob::copy_of(file.substr(0, size)));
-      ASSERT_TRUE(!decoded.ok() || largest_difference(*decoded, image) == 0)
-          << file.substr(0, 2) << " cut to " << size;
-    }
-  }
 }
 
 TEST(RecentFormats, AreDecodedAlikeOrRefusedWhateverIsFlipped) {

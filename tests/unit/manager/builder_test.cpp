@@ -119,7 +119,6 @@ TEST_F(Bands, APlanMovesForASmallGainOnceJobsHaveTimedIt) {
   const auto moves_if_w2_takes = [&](double seconds) {
     const auto nodes = static_cast<std::uint32_t>(graph_.nodes.size());
     const auto costs = std::make_shared<const protocol::ObservedCosts>(protocol::ObservedCosts{
-        order.model,
         plan.model_digest.high,
         {{WorkerId("w1"), true, 0, nodes, 0.1}, {WorkerId("w2"), true, 0, nodes, seconds}},
         {}});

@@ -58,19 +58,21 @@ TEST_F(OneSpareWorker, GoesToTheMostUrgentModel) {
   EXPECT_THAT(names, ::testing::Not(::testing::Contains("a/v1")));
 }
 
-TEST(HubView, TheAvoidedWorkersOfARejectedSnapshotAreForgotten) {
+TEST(HubView, TakesTheAvoidedWorkersOfTheLatestSnapshot) {
   const ModelName model("m");
   HubView view;
   protocol::Snapshot snapshot;
   snapshot.workers = {worker("w1", 100), worker("w2", 100)};
+  snapshot.models.emplace_back().name = model;
   const auto devices_after = [&](std::uint64_t version, bool is_avoided) {
-    if (is_avoided) view.take(protocol::AvoidedWorkers{{{model, WorkerId("w1")}}});
+    snapshot.reports = {{model}};
+    if (is_avoided) snapshot.reports[0].avoided = {WorkerId("w1")};
     snapshot.version = version;
     view.take(snapshot);
     return view.devices_with(model).size();
   };
   EXPECT_EQ(devices_after(5, true), 1U);
-  EXPECT_EQ(devices_after(4, true), 1U);
+  EXPECT_EQ(devices_after(4, false), 1U);
   EXPECT_EQ(devices_after(6, false), 2U);
 }
 
@@ -79,8 +81,7 @@ TEST(LostBundles, DoNotKeepANewDeploymentFromItsPlan) {
   world.truth.workers = {worker("w1", 100)};
   const PlanId damaged = world.deploy_planned(chain("m", 1, 60)).plan;
   world.start();
-  const PrepareModel repair =
-      effects_of<PrepareModel>(world.send(Received{protocol::Damaged{{damaged}}})).at(0);
+  const PrepareModel repair = effects_of<PrepareModel>(world.show_damaged({damaged})).at(0);
   world.deploy("m").files[0].bytes = 11;
   world.show();
   const PrepareModel deployment =
@@ -97,7 +98,6 @@ class OneLargeWorker : public ::testing::Test {
 
   void SetUp() override {
     world_.truth.workers = {worker("large", 100), worker("w1", 40), worker("w2", 40)};
-    world_.report = {protocol::encode_options({}), false};
     world_.deploy_planned(chain("m", 1, 60));
     world_.start();
     world_.settle(world_.all);

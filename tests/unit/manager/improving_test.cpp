@@ -26,9 +26,10 @@ class ManagerImproving : public ::testing::Test {
     ASSERT_EQ(world_.model_named("m").state, protocol::ModelState::ready);
   }
   void tell_paces(const std::vector<std::string>& workers, double gflops = 10) {
-    protocol::Paces paces;
-    for (const auto& id : workers) paces.workers.push_back({WorkerId(id), {gflops, 1, id, 1}});
-    world_.send(Received{paces});
+    for (protocol::WorkerState& one : world_.truth.workers) {
+      const bool has_told = std::ranges::count(workers, one.info.id.text) > 0;
+      one.pace = has_told ? protocol::Pace{gflops, 1, one.info.id.text, 1} : protocol::Pace();
+    }
   }
   void join(const std::string& id) {
     world_.truth.workers.push_back(worker(id, 100));
@@ -106,7 +107,7 @@ TEST_F(ManagerImproving, ADeviceThatComesAndGoesIsLookedAtLessAndLess) {
 
 TEST_F(ManagerImproving, ALoadOrALinkThatLastsIsAReasonToLook) {
   const auto tell = [&](const protocol::Condition& condition) {
-    world_.send(Received{protocol::Conditions{{{WorkerId("w1"), condition}}}});
+    world_.worker_named("w1").condition = condition;
     world_.settle(world_.show());
   };
   tell({.sending_rate = 11'000'000, .arriving_rate = 12'000'000, .slowdown = 1.2});
@@ -128,8 +129,8 @@ TEST_F(ManagerImproving, ALoadOrALinkThatLastsIsAReasonToLook) {
 
 TEST_F(ManagerImproving, APlanIsLookedAtAgainWherePicturesAreNotAsLargeAsWasThought) {
   const auto tell = [&](std::uint64_t bytes) {
-    return effects_of<PrepareModel>(
-        world_.send(Received{protocol::PictureSizes{{{ModelName("m"), bytes}}}}));
+    world_.report_of("m").picture_bytes = bytes;
+    return effects_of<PrepareModel>(world_.show());
   };
   EXPECT_THAT(tell(300'000), IsEmpty());
   EXPECT_THAT(looks(10 * kCalm), IsEmpty()) << "as was taken for granted";
@@ -143,14 +144,14 @@ TEST_F(ManagerImproving, APlanIsLookedAtAgainWherePicturesAreNotAsLargeAsWasThou
   EXPECT_THAT(looks(2 * kCalm - 1), IsEmpty());
   EXPECT_THAT(looks(1), SizeIs(1));
   world_.send(PrepareFailed{work(), Cause::running, "it is as good"});
-  world_.send(Received{protocol::PictureSizes{}});
+  world_.truth.reports.clear();
   world_.settle(world_.show());
   EXPECT_THAT(looks(10 * kCalm), IsEmpty()) << "a hub that has just come up knows none";
 }
 
 TEST_F(ManagerImproving, APlanIsLookedAtAgainWhereTheModelIsSlowerThanWasThought) {
   const auto tell = [&](double gflops) {
-    world_.send(Received{protocol::ModelPaces{{{ModelName("m"), WorkerId("w1"), gflops}}}});
+    world_.report_of("m").paces = {{WorkerId("w1"), gflops}};
     world_.settle(world_.show());
   };
   tell(9);
@@ -163,7 +164,7 @@ TEST_F(ManagerImproving, APlanIsLookedAtAgainWhereTheModelIsSlowerThanWasThought
   join("w2");
   EXPECT_THAT(looks(10 * kCalm), SizeIs(1)) << "for the new one";
   world_.send(PrepareFailed{work(), Cause::running, "it is as good"});
-  world_.send(Received{protocol::ModelPaces{{{ModelName("m"), WorkerId("w2"), 5}}}});
+  world_.report_of("m").paces = {{WorkerId("w2"), 5}};
   world_.settle(world_.show());
   EXPECT_THAT(looks(10 * kCalm), IsEmpty()) << "as was expected of it";
 }
@@ -171,7 +172,7 @@ TEST_F(ManagerImproving, APlanIsLookedAtAgainWhereTheModelIsSlowerThanWasThought
 TEST_F(ManagerImproving, APlanIsReconsideredOnceForEachNewlyTimedStep) {
   const auto tell = [&](std::uint32_t end_node, double seconds) {
     const protocol::StepTime step{WorkerId("w1"), false, 0, end_node, seconds};
-    world_.send(Received{protocol::ObservedCosts{ModelName("m"), 1, {step}, {}}});
+    world_.report_of("m").costs = {1, {step}, {}};
     world_.settle(world_.show());
   };
   tell(4, 0.1);
@@ -193,17 +194,14 @@ TEST_F(ManagerImproving, APlanMadeByHandStays) {
   EXPECT_THAT(looks(10 * kCalm), IsEmpty());
 }
 
-// Hubs of 0.1.0 would have it answer nothing while the new plan is placed, and tell no paces.
-TEST(ManagerImprovingNot, WithoutPaces) {
-  World world;
-  world.truth.workers = {worker("w1", 100)};
-  world.settle(world.send(Connected{}));
-  ModelRecord& model = world.deploy_planned(chain("m", 1, 40));
-  model.state = protocol::ModelState::ready;
-  world.start();
-  world.truth.workers.push_back(worker("w2", 100));
-  world.settle(world.show());
-  EXPECT_THAT(effects_of<PrepareModel>(world.pass(10 * kCalm)), IsEmpty());
+TEST_F(ManagerImproving, APlanStaysWhileAWorkerAwaitsItsUpgrade) {
+  protocol::WorkerState& outdated = world_.truth.workers.emplace_back(worker("w3", 100));
+  outdated.online = false;
+  outdated.refused = true;
+  join("w2");
+  EXPECT_THAT(looks(10 * kCalm), IsEmpty());
+  world_.worker_named("w3").refused = false;
+  EXPECT_THAT(effects_of<PrepareModel>(world_.show()), SizeIs(1));
 }
 
 }  // namespace

@@ -37,11 +37,11 @@ TEST(ManagerPlacing, AWorkerThatIsDrainedHoldsNothingUntilItIsTakenBack) {
     return count;
   };
   ASSERT_GT(held_by("w1"), 0);
-  world.send(Received{protocol::Draining{{WorkerId("w1")}}});
+  world.worker_named("w1").draining = true;
   world.settle(world.show());
   EXPECT_EQ(held_by("w1"), 0);
   EXPECT_EQ(held_by("w2"), 6);
-  world.send(Received{protocol::Draining{{WorkerId("w1"), WorkerId("w2")}}});
+  world.worker_named("w2").draining = true;
   world.settle(world.show());
   EXPECT_EQ(held_by("w2"), 6) << "there is nobody else";
 }
@@ -58,14 +58,16 @@ TEST(ManagerPlacing, AWorkerOfASourceGetsAllWholeLayersAsFarAsItHasRoom) {
                          [&](const auto& route) { return route.worker.text == name; });
   };
   const auto before = world.truth.models[0].routes;
-  world.settle(world.send(Received{protocol::SourceWorkers{
-      {{world.truth.models[0].plan, WorkerId("w1")}, {PlanId("other@1"), WorkerId("w2")}}}}));
+  world.truth.source_workers = {{world.truth.models[0].plan, WorkerId("w1")},
+                                {PlanId("other@1"), WorkerId("w2")}};
+  world.settle(world.show());
   EXPECT_EQ(routes_to("w1"), 6);
   for (const auto& route : before) {
     const auto& now = world.truth.models[0].routes;
     EXPECT_NE(std::find(now.begin(), now.end(), route), now.end()) << "nobody loses anything";
   }
-  world.settle(world.send(Received{protocol::SourceWorkers{}}));
+  world.truth.source_workers.clear();
+  world.settle(world.show());
   EXPECT_EQ(world.truth.models[0].routes, before);
 }
 
@@ -79,40 +81,6 @@ TEST(ManagerPlacing, SafePartitionsGoToTheSafeZone) {
   EXPECT_EQ(world.placement("m")["v1"], "safe1");
   EXPECT_EQ(world.placement("m")["v2"], "open1");
   EXPECT_EQ(world.placement("m")["report"], "safe1");
-}
-
-TEST(ManagerPlacing, WorkersOf010AreNotGivenWhatTheyDoNotKnow) {
-  World world;
-  world.truth.workers = {worker("old", 1000), worker("new", 100)};
-  world.truth.workers[0].info.isa = world.truth.workers[1].info.isa = "avx2";
-  world.truth.workers[0].info.arithmetic = "avx2 0.1.0";
-  world.truth.workers[1].info.arithmetic = "avx2 oneDNN 3.6 r1";
-  partition::Plan plan = chain("m", 3, 40);
-  partition::add_picture(plan, {partition::kPictureTensor, cnn::DType::f32, {8}});
-  ASSERT_TRUE(partition::check(plan).ok());
-  world.deploy_planned(plan);
-  world.start();
-  world.settle(world.all);
-  EXPECT_EQ(world.placement("m")["ingest"], "new");
-  EXPECT_EQ(world.placement("m")["report"], "new");
-  EXPECT_EQ(world.placement("m")["v2"], "old") << "what does not see the picture";
-}
-
-TEST(ManagerPlacing, OnlyCapableWorkersDecodeAtAReducedScale) {
-  for (const auto& [old, current] : {std::pair{"avx2 oneDNN 3.6 r5", "avx2 oneDNN 3.6 r10"},
-                                     {"avx2 oneDNN 3.6 r9", "avx2 oneDNN 3.6 r10"},
-                                     {"cluster 0a1b2c3d", "cluster 4e5f6a7b v2"}}) {
-    World world;
-    world.truth.workers = {worker("old", 1000), worker("new", 100)};
-    world.truth.workers[0].info.arithmetic = old;
-    world.truth.workers[1].info.arithmetic = current;
-    world.report = {protocol::encode_options({.scaled_jpeg = true})};
-    world.deploy_planned(chain("m", 3, 40));
-    world.start();
-    world.settle(world.all);
-    EXPECT_EQ(world.placement("m")["ingest"], "new");
-    EXPECT_EQ(world.placement("m")["v2"], "old");
-  }
 }
 
 // Regression: a worker killed together with the hub was replaced three seconds late.

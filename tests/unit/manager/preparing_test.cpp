@@ -39,11 +39,7 @@ TEST(ManagerPreparing, AModelWithoutPlanIsPreparedForTheWorkersThatAreThere) {
 TEST(ManagerPreparing, DevicesAreAsFastAsTheyTold) {
   World world = with_model();
   prepared(world);
-  const auto pace = [](double gflops, double cores) {
-    return protocol::Pace{gflops, cores, "laptop", 4};
-  };
-  world.send(Received{
-      protocol::Paces{{{WorkerId("w1"), pace(10, 0.5)}, {WorkerId("away"), pace(12, 4)}}}});
+  world.worker_named("w1").pace = {10, 0.5, "laptop", 4};
   world.model_named("m").wanted_objective = "throughput";
   const auto orders = effects_of<PrepareModel>(world.show());
   ASSERT_EQ(orders.size(), 1U);
@@ -105,7 +101,7 @@ TEST(ManagerPreparing, ABadModelFailsForGood) {
   const auto told =
       published<ModelFailed>(world.send(PrepareFailed{work_of(world), Cause::model, "no ONNX"}));
   ASSERT_EQ(told.size(), 1U);
-  EXPECT_TRUE(told[0].permanent);
+  EXPECT_EQ(told[0].waits_for, protocol::ModelWait::nothing);
   EXPECT_EQ(told[0].problem, "no ONNX");
   world.model_named("m").state = protocol::ModelState::failed;
   world.show();
@@ -130,7 +126,7 @@ TEST(ManagerPreparing, TooSmallWorkersAreToldOnceAndANewOneIsTried) {
   const auto told = published<ModelFailed>(
       world.send(PrepareFailed{work_of(world), Cause::workers, "needs 1 GB"}));
   ASSERT_EQ(told.size(), 1U);
-  EXPECT_FALSE(told[0].permanent);
+  EXPECT_EQ(told[0].waits_for, protocol::ModelWait::larger_workers);
   EXPECT_EQ(told[0].problem, "it fits nowhere: needs 1 GB");
   world.model_named("m").problem = told[0].problem;
   world.show();
@@ -141,18 +137,6 @@ TEST(ManagerPreparing, TooSmallWorkersAreToldOnceAndANewOneIsTried) {
   const auto orders = effects_of<PrepareModel>(world.show());
   ASSERT_EQ(orders.size(), 1U);
   EXPECT_EQ(orders[0].devices.size(), 2U);
-}
-
-TEST(ManagerPreparing, AFailureIsReportedWhileAnOldWorkerCannotDecodeForTheModel) {
-  World world;
-  world.truth.workers = {worker("old", 100)};
-  world.truth.workers[0].info.arithmetic = "avx2 oneDNN 3.6 r9";
-  world.report = {protocol::encode_options({.scaled_jpeg = true})};
-  world.deploy("m");
-  world.start();
-  const Effects effects = world.send(PrepareFailed{work_of(world), Cause::workers, "none is safe"});
-  EXPECT_EQ(published<ModelFailed>(effects).size(), 1U);
-  EXPECT_THAT(effects_of<PrepareModel>(effects), IsEmpty());
 }
 
 TEST(ManagerPreparing, WhatMayPassIsTriedAgain) {
@@ -168,7 +152,7 @@ TEST(ManagerPreparing, WithoutWorkersTheModelWaitsAndSaysSo) {
   world.start();
   const auto told = published<ModelFailed>(world.all);
   ASSERT_FALSE(told.empty());
-  EXPECT_FALSE(told[0].permanent);
+  EXPECT_NE(told[0].waits_for, protocol::ModelWait::nothing);
   EXPECT_EQ(told[0].problem, "no worker is online");
   world.truth.workers.push_back(worker("w1", 100));
   EXPECT_EQ(effects_of<PrepareModel>(world.show()).size(), 1U);
@@ -215,7 +199,7 @@ World with_damaged_model() {
   world.start();
   world.settle(world.all);
   world.all.clear();
-  world.send(Received{protocol::Damaged{{model.plan}}});
+  world.show_damaged({model.plan});
   return world;
 }
 
@@ -227,7 +211,7 @@ TEST(ManagerRepair, BundlesThatAreGoneAreMadeAgainForTheSamePlan) {
   EXPECT_EQ(orders[0].wanted_replication, "") << "the plan has its own";
   const Effects done = world.send(Prepared{work_of(world), orders[0].wanted_plan_json, {}});
   EXPECT_EQ(published<SetPlan>(done).size(), 1U);
-  world.send(Received{protocol::Damaged{}});
+  world.show_damaged({});
   EXPECT_THAT(effects_of<PrepareModel>(world.pass(60'000)), IsEmpty());
   EXPECT_THAT(published<SetRoutes>(world.all), IsEmpty()) << "nothing moves";
 }
@@ -236,7 +220,7 @@ TEST(ManagerRepair, NeedsNoWorkers) {
   World world;
   const PlanId plan = world.deploy_planned(chain("m", 2, 10)).plan;
   world.start();
-  EXPECT_EQ(effects_of<PrepareModel>(world.send(Received{protocol::Damaged{{plan}}})).size(), 1U);
+  EXPECT_EQ(effects_of<PrepareModel>(world.show_damaged({plan})).size(), 1U);
 }
 
 TEST(ManagerRepair, ThatFailsIsTriedAgainAndFailsNoModel) {

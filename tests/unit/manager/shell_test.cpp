@@ -137,8 +137,8 @@ TEST_F(ManagerShell, DamagedBundlesAreMadeAgainAsTheyWere) {
   // Others than it was planned for; the plan stays nevertheless.
   truth_.workers = {worker("w8", 1U << 12U), worker("w9", 1U << 21U, false)};
   ++truth_.version;
+  truth_.damaged = {plan->id()};
   hub_.show(truth_);
-  hub_.send(protocol::Damaged{{plan->id()}});
   const auto again = hub_.next<SetPlan>();
   ASSERT_TRUE(again.has_value());
   EXPECT_EQ(again->plan_json, first->plan_json);
@@ -171,11 +171,8 @@ TEST_F(ManagerShell, PartitionsMoveWhileACancelledBuilderIsStillBusy) {
     return false;
   };
   const auto show = [this](bool is_streaming) {
-    hub_.send(protocol::HubReport{++truth_.version,
-                                  protocol::hub_capabilities(),
-                                  0,
-                                  0,
-                                  {{protocol::encode_options({}), is_streaming}}});
+    ++truth_.version;
+    truth_.reports = {{truth_.models.at(0).name, is_streaming}};
     hub_.show(truth_);
   };
   deploy(model_files());
@@ -239,7 +236,7 @@ TEST_F(CachedSplitModel, IsDroppedIfItIsDamaged) {
   deploy_in_slices(3);
   hub_.show(truth_);
   const auto failed = hub_.next<protocol::ModelFailed>().value();
-  EXPECT_FALSE(failed.permanent);
+  EXPECT_NE(failed.waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed.problem, HasSubstr("will be fetched again"));
   EXPECT_FALSE(fs::exists(cached_));
 }
@@ -257,7 +254,7 @@ TEST_F(ManagerShell, AFileThatIsNoModelFailsForGood) {
   start();
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());
-  EXPECT_TRUE(failed->permanent);
+  EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("model.onnx"));
 }
 
@@ -268,7 +265,7 @@ TEST_F(ManagerShell, ABadPreprocessFileFailsForGood) {
   start();
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());
-  EXPECT_TRUE(failed->permanent);
+  EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("preprocess.yaml"));
 }
 
@@ -278,7 +275,7 @@ TEST_F(ManagerShell, TooSmallWorkersMakeItWait) {
   start();
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());
-  EXPECT_FALSE(failed->permanent);
+  EXPECT_NE(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_FALSE(failed->problem.empty());
   truth_.workers.push_back(worker("w2", 1U << 20U));
   ++truth_.version;
@@ -292,7 +289,7 @@ TEST_F(ManagerShell, NobodyInTheSafeZoneMakesItWait) {
   start();
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());
-  EXPECT_FALSE(failed->permanent);
+  EXPECT_NE(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("safe"));
 }
 
@@ -301,7 +298,7 @@ TEST_F(ManagerShell, APlanForAnotherModelFailsForGood) {
   start();
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());
-  EXPECT_TRUE(failed->permanent);
+  EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("another model"));
 }
 
@@ -328,7 +325,7 @@ TEST_F(ManagerShell, AModelIsPlannedForTheInputsThatCameWithIt) {
   start();
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());
-  EXPECT_TRUE(failed->permanent);
+  EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("is incompatible with 1x9x9x9"));
 }
 

@@ -18,7 +18,10 @@ class Streams : public ::testing::Test {
   // Returns the plans that the manager starts to make.
   std::vector<PrepareModel> report(bool is_streaming) {
     world.all.clear();
-    world.report = {protocol::encode_options(options), is_streaming};
+    for (ModelRecord& model : world.truth.models) {
+      model.options = options;
+      world.report_of(model.name.text).is_streaming = is_streaming;
+    }
     world.settle(world.show());
     return effects_of<PrepareModel>(world.all);
   }
@@ -83,7 +86,7 @@ TEST_F(Streams, AStreamReplacesThePreparationOfAPlanForSingleImages) {
 
 TEST_F(Streams, ThePlannerLearnsWhereTheHubRuns) {
   begin(chain("m", 2, 60));
-  world.send(Received{protocol::Paces{{{WorkerId(), {.cores = 4, .machine = "pi1"}}}}});
+  world.truth.hub = {.machine = "pi1", .cores = 4};
   const auto devices = report(true).at(0).devices;
   ASSERT_EQ(devices.size(), 3U);
   EXPECT_EQ(devices[0].hub.machine, "pi1");

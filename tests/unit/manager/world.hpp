@@ -83,10 +83,6 @@ class World {
   // The hub sends its snapshot.
   Effects show() {
     ++truth.version;
-    if (report) {
-      send(Received{protocol::HubReport{
-          truth.version, protocol::hub_capabilities(), 0, 0, {truth.models.size(), *report}}});
-    }
     return send(Received{truth});
   }
 
@@ -108,6 +104,17 @@ class World {
   protocol::WorkerState& worker_named(const std::string& id) {
     return *std::find_if(truth.workers.begin(), truth.workers.end(),
                          [&](const auto& state) { return state.info.id.text == id; });
+  }
+  protocol::ModelReport& report_of(const std::string& name) {
+    const auto found =
+        std::ranges::find(truth.reports, ModelName(name), &protocol::ModelReport::model);
+    return found != truth.reports.end()
+               ? *found
+               : truth.reports.emplace_back(protocol::ModelReport{ModelName(name)});
+  }
+  Effects show_damaged(std::vector<PlanId> plans) {
+    truth.damaged = std::move(plans);
+    return show();
   }
   ModelRecord& model_named(const std::string& name) {
     return *std::find_if(truth.models.begin(), truth.models.end(),
@@ -182,7 +189,6 @@ class World {
   std::unique_ptr<Core> core = std::make_unique<Core>(CoreConfig{});
   Now now{Milliseconds(1'000'000), 0};
   protocol::Snapshot truth;
-  std::optional<protocol::ModelReport> report;  // For every model; a hub before 0.3.0 sends none.
   Effects all;
 };
 

@@ -44,7 +44,7 @@ void expect_same_answer(const cnn::Graph& graph, const Plan& plan) {
 TEST(Bands, each_tile_takes_the_rows_that_it_needs) {
   const cnn::Graph graph = chain();
   Plan plan = tiled(graph, {{"b", "c", 3}});
-  add_bands(graph, plan, {}, 0);
+  add_bands(graph, plan, 0);
   // Rows 0-7, 8-15 and 16-23 of c need two more of a on each side.
   const std::vector<std::string> bands{"a#0-6", "a#6-10", "a#10-14", "a#14-18", "a#18-24"};
   EXPECT_EQ(names(plan.find(PartitionName("v01"))->outputs), bands);
@@ -57,13 +57,10 @@ TEST(Bands, each_tile_takes_the_rows_that_it_needs) {
   expect_same_answer(graph, plan);
 }
 
-TEST(Bands, a_picture_is_cut_by_ingest_if_it_can) {
+TEST(Bands, a_picture_is_cut_by_ingest) {
   const cnn::Graph graph = chain();
   Plan plan = tiled(graph, {{"a", "b", 2}});
-  const std::string before = to_json(plan);
-  add_bands(graph, plan, {.ingest = false}, 0);
-  EXPECT_EQ(to_json(plan), before);
-  add_bands(graph, plan, {}, 0);
+  add_bands(graph, plan, 0);
   EXPECT_EQ(names(plan.partitions.front().outputs),
             (std::vector<std::string>{"image#0-10", "image#10-14", "image#14-24"}));
   EXPECT_TRUE(gives_bands(plan.partitions.front()));
@@ -73,7 +70,7 @@ TEST(Bands, a_picture_is_cut_by_ingest_if_it_can) {
 TEST(Bands, neighbours_take_no_more_than_the_border_of_each_others_tiles) {
   const cnn::Graph graph = chain();
   Plan plan = tiled(graph, {{"b", "b", 4}, {"c", "c", 4}});
-  add_bands(graph, plan, {}, 0);
+  add_bands(graph, plan, 0);
   EXPECT_EQ(names(plan.find(PartitionName("t01.0"))->outputs),
             (std::vector<std::string>{"b#0-5", "b#5-6"}));
   EXPECT_EQ(names(plan.find(PartitionName("t01.1"))->outputs),
@@ -91,7 +88,7 @@ TEST(Bands, neighbours_take_no_more_than_the_border_of_each_others_tiles) {
 TEST(Bands, cells_take_no_more_than_the_border_of_each_others_either) {
   const cnn::Graph graph = chain();
   Plan plan = tiled(graph, {{"b", "b", 4, {}, 2}, {"c", "c", 4, {}, 2}});
-  add_bands(graph, plan, {}, 0);
+  add_bands(graph, plan, 0);
   EXPECT_EQ(names(plan.find(PartitionName("t01.0"))->outputs),
             (std::vector<std::string>{"b#0-12x0-6", "b#0-12x5-6", "b#11-12x0-6", "b#11-12x5-6"}));
   EXPECT_EQ(names(plan.find(PartitionName("t02.0"))->inputs),
@@ -107,7 +104,7 @@ TEST(Bands, cells_take_no_more_than_the_border_of_each_others_either) {
 TEST(Bands, a_tile_gives_all_of_its_rows_in_order) {
   const cnn::Graph graph = chain();
   Plan plan = tiled(graph, {{"b", "b", 4}, {"c", "c", 4}});
-  add_bands(graph, plan, {}, 0);
+  add_bands(graph, plan, 0);
   const auto refused = [&](auto change) {
     Plan other = plan;
     const auto tile = std::find_if(other.partitions.begin(), other.partitions.end(),
@@ -120,17 +117,6 @@ TEST(Bands, a_tile_gives_all_of_its_rows_in_order) {
   EXPECT_TRUE(refused([](auto& outputs) { outputs.clear(); }));
 }
 
-TEST(Bands, for_a_hub_that_knows_no_borders_tiles_of_tiles_take_those_they_need) {
-  const cnn::Graph graph = chain();
-  Plan plan = tiled(graph, {{"b", "b", 4}, {"c", "c", 4}});
-  add_bands(graph, plan, {.hub = false}, 0);
-  EXPECT_EQ(names(plan.find(PartitionName("t02.0"))->inputs),
-            (std::vector<std::string>{"b#0.4", "b#1.4"}));
-  EXPECT_EQ(names(plan.find(PartitionName("t02.2"))->inputs),
-            (std::vector<std::string>{"b#1.4", "b#2.4", "b#3.4"}));
-  expect_same_answer(graph, plan);
-}
-
 TEST(Bands, what_others_need_too_stays_whole) {
   GraphMaker maker(3);
   const std::string a = maker.conv(maker.input("image", {1, 3, 24, 12}), 3, 4, 3, "a");
@@ -139,7 +125,7 @@ TEST(Bands, what_others_need_too_stays_whole) {
   const cnn::Graph graph = maker.finish();
   Plan plan = tiled(graph, {{"b", "b", 2}});
   const std::string before = to_json(plan);
-  add_bands(graph, plan, {}, 0);
+  add_bands(graph, plan, 0);
   EXPECT_EQ(to_json(plan), before);
 }
 
@@ -157,10 +143,10 @@ TEST(Bands, no_partition_outgrows_the_threshold) {
   const auto& maker = *plan.find(PartitionName("v01"));
   plan.threshold = {Threshold::Unit::bytes, maker.memory_bytes()};
   const std::string before = to_json(plan);
-  add_bands(graph, plan, {}, 0);
+  add_bands(graph, plan, 0);
   EXPECT_EQ(to_json(plan), before) << "there is no room for the map and its bands";
   plan.threshold.value += maker.outputs[0].bytes();
-  add_bands(graph, plan, {}, 0);
+  add_bands(graph, plan, 0);
   EXPECT_TRUE(gives_bands(maker));
   EXPECT_LE(maker.memory_bytes(), plan.threshold.value);
 }

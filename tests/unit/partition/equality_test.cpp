@@ -105,7 +105,7 @@ TEST(Equality, random_plans_of_random_graphs_equal_the_whole_graph) {
         continue;
       }
       EXPECT_EQ(to_json(*later), to_json(*plan)) << "after others of the same graph";
-      if (random.below(3) > 0) add_bands(graph, *plan, {.ingest = random.below(2) == 0}, 0);
+      if (random.below(3) > 0) add_bands(graph, *plan, 0);
       if (random.below(2) == 0) {
         let_report_join(*plan);
         readers += let_tiles_read(graph, *plan) ? 1 : 0;
@@ -185,7 +185,7 @@ TEST(Equality, cells_that_take_borders_of_cells_equal_the_whole_graph) {
       request.tiles = {some_tiles(first, middle), some_tiles(middle + 1, last)};
       auto plan = make_plan(graph, request);
       if (!plan.ok()) continue;
-      add_bands(graph, *plan, {}, 0);
+      add_bands(graph, *plan, 0);
       const auto tiles = of_kind(*plan, Kind::tile);
       const auto given = std::count_if(tiles.begin(), tiles.end(), [](const Partition* tile) {
         return cell_of(*tile).columns.size() > 0 && tile->outputs.size() > 1;

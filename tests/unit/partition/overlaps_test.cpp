@@ -67,7 +67,7 @@ TEST(Overlaps, GiveTheWholeModelsResultWhicheverTilesReuseThem) {
     const auto columns = static_cast<int>(random.between(1, 5));
     auto plan = grid_of(graph, rows, columns);
     ASSERT_TRUE(plan.ok()) << plan.error().message;
-    if (seed % 2 == 0) add_bands(graph, *plan, {}, 0);
+    if (seed % 2 == 0) add_bands(graph, *plan, 0);
     if (seed % 3 == 0) let_report_join(*plan);
     if (seed % 5 == 0 && let_tiles_read(graph, *plan))
       add_picture(*plan, {kPictureTensor, cnn::DType::i64, {8}});

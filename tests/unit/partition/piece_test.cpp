@@ -51,7 +51,7 @@ TEST(Pieces, AreWhatPartitionsGive) {
   EXPECT_EQ(check_pieces(graph, plan_of({}, {{"a", "a", 6, {}, 3}})), 6);
   EXPECT_EQ(check_pieces(graph, plan_of({}, {{"a", "a", 4, {6, 3, 2, 1}, 2}})), 4);
   Plan banded = plan_of({}, {{"a", "a", 3}, {"b", "b", 3}});
-  add_bands(graph, banded, {.ingest = false}, 0);
+  add_bands(graph, banded, 0);
   EXPECT_GT(check_pieces(graph, banded), 3) << "borders by themselves";
 }
 

@@ -31,7 +31,7 @@ Plan in_tiles(const cnn::Graph& graph, const char* first, const char* last) {
   request.tiles = {{first, last, 3}};
   auto plan = make_plan(graph, request);
   EXPECT_TRUE(plan.ok()) << plan.error().message;
-  add_bands(graph, *plan, {}, 0);
+  add_bands(graph, *plan, 0);
   return std::move(plan).value();
 }
 

@@ -16,7 +16,7 @@ class Observations : public testing::Test {
  protected:
   void observe(std::vector<protocol::StepTime> steps, std::vector<protocol::MapRatio> maps = {}) {
     const auto costs = std::make_shared<const protocol::ObservedCosts>(
-        protocol::ObservedCosts{ModelName("net"), structure, std::move(steps), std::move(maps)});
+        protocol::ObservedCosts{structure, std::move(steps), std::move(maps)});
     for (Device& device : devices) device.observed = costs;
     take_map_parts(graph, devices);
     take_corrections(graph, devices);
@@ -118,8 +118,8 @@ TEST_F(Observations, AreIgnoredIfTheyMakeNoSenseOrDescribeAnotherNetwork) {
 
 TEST_F(Observations, OutliveTheirPlanButNotTheirNetwork) {
   const protocol::ObservedCosts earlier{
-      ModelName("net"), 1, {{end, true, 0, 0, 1}, {end, false, 0, 4, 2}}, {{"x", 0.5}}};
-  protocol::ObservedCosts latest{ModelName("net"), 1, {{end, true, 0, 0, 3}}, {}};
+      1, {{end, true, 0, 0, 1}, {end, false, 0, 4, 2}}, {{"x", 0.5}}};
+  protocol::ObservedCosts latest{1, {{end, true, 0, 0, 3}}, {}};
   const protocol::ObservedCosts both = merged(latest, earlier);
   EXPECT_EQ(both.steps, (std::vector{latest.steps[0], earlier.steps[1]}));
   EXPECT_EQ(both.maps, earlier.maps);

@@ -470,8 +470,6 @@ TEST_F(Chain, adds_computing_moving_and_each_hop) {
 
 TEST_F(Chain, has_no_hop_where_one_worker_goes_on) {
   EXPECT_NEAR(seconds_on("x", "x"), 2 + 4 + 1, 0.03) << "a's result is stored meanwhile";
-  devices[0].features = kNoFeatures;
-  EXPECT_NEAR(seconds_on("x", "x"), 2 + 1 + 0.25 + 4 + 1, 0.03) << "it waits for an order";
 }
 
 TEST_F(Chain, ends_when_all_is_stored_however_little_there_is_to_compute) {
@@ -551,10 +549,6 @@ TEST(Place, TilesOfAGroupHaveTheirWeightsOnce) {
   EXPECT_EQ(roomy.held_bytes, 14 * kMega);
   EXPECT_EQ(forecast_on(device("a", 14, true)).latency_s, roomy.latency_s);
   EXPECT_GT(forecast_on(device("a", 13, true)).latency_s, roomy.latency_s) << "it takes turns";
-  Device old = device("a", 43, true);
-  old.features = kNoFeatures;
-  EXPECT_EQ(forecast_on(old).held_bytes, 44 * kMega);
-  EXPECT_GT(forecast_on(old).latency_s, roomy.latency_s);
 }
 
 }  // namespace

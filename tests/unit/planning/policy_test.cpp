@@ -38,21 +38,20 @@ TEST(Policy, AnUncutNetworkIsCopiedForAnyStream) {
   EXPECT_FALSE(has_copies(1, Objective::throughput, {.has_constraints = true}));
 }
 
-TEST(Policy, VotedPartitionsAreCopiedOnlyForAHubThatChoosesItsVoters) {
+TEST(Policy, VotedPartitionsAreCopiedToo) {
   partition::Plan plan = chain(2, Objective::throughput);
   partition::replicate(plan, {.replicas = 3, .quorum = 2});
   EXPECT_TRUE(policy_for(plan).has_copies);
-  EXPECT_FALSE(policy_for(plan, {.has_split_streams = false}).has_copies);
 }
 
 TEST(Policy, AWorkerThatCannotDecodeLeavesTheSafeZoneOfANetworkThatDoes) {
   partition::Plan plan = chain(2, Objective::latency);
-  Device old{.id = WorkerId("old"), .safe_zone = true};
-  old.features.regions = false;
-  EXPECT_TRUE(policy_for(plan).needs.restrict({old})[0].safe_zone);
+  Device group{.id = WorkerId("group"), .safe_zone = true};
+  group.runs_regions = false;
+  EXPECT_TRUE(policy_for(plan).restrict({group})[0].safe_zone);
   plan.partitions[1].inputs = {{partition::kImageTensor, cnn::DType::u8, {}}};
-  EXPECT_FALSE(policy_for(plan).needs.restrict({old})[0].safe_zone);
-  EXPECT_FALSE(may_network_decode({old}));
+  EXPECT_FALSE(policy_for(plan).restrict({group})[0].safe_zone);
+  EXPECT_FALSE(may_network_decode({group}));
 }
 
 TEST(Eligibility, NamesTheFirstObstacle) {
@@ -61,10 +60,10 @@ TEST(Eligibility, NamesTheFirstObstacle) {
   part.safe_zone = true;
   part.inputs = {{partition::kImageTensor, cnn::DType::u8, {}}};
   part.activation_bytes = 100;
-  Device device{.id = WorkerId("w"), .memory_bytes = 99, .features = {.regions = false}};
+  Device device{.id = WorkerId("w"), .memory_bytes = 99, .runs_regions = false};
   EXPECT_EQ(obstacle_to(part, device), Obstacle::zone);
   device.safe_zone = true;
-  EXPECT_EQ(obstacle_to(part, device), Obstacle::release) << "It cannot decode in a network.";
+  EXPECT_EQ(obstacle_to(part, device), Obstacle::nested) << "It cannot decode in a network.";
   part.name = PartitionName("ingest+v01+report");
   EXPECT_EQ(obstacle_to(part, device), Obstacle::memory) << "A fused task decodes in ingest.";
   EXPECT_TRUE(is_allowed(part, device));
@@ -76,10 +75,9 @@ TEST(Eligibility, NamesTheFirstObstacle) {
   EXPECT_FALSE(is_allowed(part, device));
 }
 
-TEST(Decoding, StaysInIngestForAnEarlierHubAndWhereDecodersAreCompared) {
+TEST(Decoding, StaysInIngestWhereDecodersAreCompared) {
   const std::vector<Device> devices{{.id = WorkerId("w"), .safe_zone = true}};
   EXPECT_TRUE(may_network_decode(devices));
-  EXPECT_FALSE(may_network_decode(devices, {.has_split_streams = false}));
   EXPECT_FALSE(may_network_decode(devices, {.compares_decoders = true}));
 }
 

@@ -191,17 +191,12 @@ TEST_F(InTiles, modnn_has_each_layer_by_itself_and_exchanges_borders) {
   EXPECT_LT(forecast(plan, devices).moved_bytes, before * 0.8);
 }
 
-TEST_F(InTiles, ftp_wst_s_is_a_grid_with_overlaps_for_a_hub_that_knows_them) {
+TEST_F(InTiles, ftp_wst_s_is_a_grid_with_overlaps) {
   const Plan plan = plan_by(Strategy::ftp_wst_s);
   ASSERT_EQ(groups_of(plan).size(), 1U);
   const auto tiles = groups_of(plan).begin()->second;
   EXPECT_THAT(tiles.size(), testing::AnyOf(9U, 16U, 25U));
   for (const auto* tile : tiles) EXPECT_TRUE(tile->overlaps.has_value());
-  std::vector<Device> old = devices;
-  for (Device& device : old) device.hub.overlaps = false;
-  const auto refused =
-      plan_for(network("squeezenet1_1"), "m", old, Objective::latency, Strategy::ftp_wst_s);
-  EXPECT_THAT(refused.error().message, HasSubstr("upgrade"));
 }
 
 TEST_F(InTiles, the_answer_is_that_of_the_whole) {
@@ -215,7 +210,7 @@ TEST_F(InTiles, the_answer_is_that_of_the_whole) {
   for (const Strategy strategy : {Strategy::ftp_steal_reuse, Strategy::ftp_steal,
                                   Strategy::ftp_share, Strategy::modnn, Strategy::ftp_wst_s}) {
     Plan plan = plan_by(strategy);
-    partition::add_bands(graph, plan, {}, 0);
+    partition::add_bands(graph, plan, 0);
     const auto got = test::run_in_partitions(graph, plan, inputs, *engine);
     ASSERT_TRUE(got.ok()) << got.error().message;
     test::compare(*got, *right, tally);

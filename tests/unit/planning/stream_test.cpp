@@ -155,7 +155,7 @@ TEST_F(SplitStream, TheFirstPartitionDecodesUnlessAWorkerCannot) {
   EXPECT_EQ(read.partitions[0].outputs.size(), 1U);
   EXPECT_EQ(partition::extract(graph_, read, read.partitions[1]).value().inputs[0].shape,
             graph_.inputs[0].shape);
-  devices_[0].features.regions = false;
+  devices_[0].runs_regions = false;
   deploy();
   EXPECT_FALSE(partition::network_decodes(plan_));
 }

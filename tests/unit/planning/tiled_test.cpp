@@ -125,7 +125,7 @@ TEST(TiledPlan, OneGroupIsAGridSinceThatIsLessToCompute) {
     ASSERT_TRUE(plan.ok()) << plan.error().message;
     ASSERT_EQ(tiles_in(*plan), 6);
     const bool is_grid = partition::cell_of(plan->partitions[1]).columns.size() > 0;
-    EXPECT_EQ(is_grid, gflops > 0) << "hubs of 0.1.0 tell no speeds, and know no grids";
+    EXPECT_TRUE(is_grid) << gflops;
   }
 }
 

@@ -58,8 +58,6 @@ inline Ballot ballot_of(const std::vector<Replica>& replicas, std::uint32_t quor
   ballot.number = number;
   ballot.quorum = quorum;
   ballot.outstanding = outstanding;
-  ballot.atol = 1e-6;
-  ballot.rtol = 1e-4;
   for (const Replica& replica : replicas) ballot.votes.push_back(vote_of(replica));
   return ballot;
 }

@@ -6,7 +6,6 @@
 namespace hyps::worker::testing {
 namespace {
 
-using protocol::GoOn;
 using protocol::TaskDone;
 
 class WorkerGoingOn : public ::testing::Test {
@@ -15,17 +14,13 @@ class WorkerGoingOn : public ::testing::Test {
   // v2 takes what v1 makes.
   Compute begin(bool digests_only = false) {
     world.run("v1", {ref("a", "input")});
-    world.receive(GoOn{task_key("v2"), 1, {"y"}, digests_only});
+    world.receive(protocol::TaskAssignment{{{task_key("v2"), 1, {}, digests_only, {"y"}}}});
     const auto work = effects_of<Compute>(world.tensor("v1", "a", "input"));
     EXPECT_EQ(work.size(), 1U);
     return work.at(0);
   }
   World world;
 };
-
-TEST_F(WorkerGoingOn, SaysSoWithEachHello) {
-  EXPECT_EQ(published<protocol::GoesOn>(world.send(Connected{})).size(), 1U);
-}
 
 TEST_F(WorkerGoingOn, AnAssignmentReturnsOnlyTheOutputsThatItDoesNotKeep) {
   world.receive(protocol::TaskAssignment{
@@ -89,7 +84,7 @@ TEST_F(WorkerGoingOn, WhatItFailedToGoOnWithKeepsNothingBack) {
   const Effects effects = world.send(
       ComputeFailed{next[0].items.at(0).task, protocol::FailureCode::task_failed, "no memory"});
   EXPECT_EQ(published<TaskDone>(effects).size(), 1U);
-  EXPECT_EQ(published<protocol::TaskFailed>(effects).size(), 1U);
+  EXPECT_EQ(published<protocol::TaskFailure>(effects).size(), 1U);
 }
 
 TEST_F(WorkerGoingOn, AnOrderOfWhichNothingIsHereIsForgotten) {

@@ -29,7 +29,8 @@ class WorkerKeeping : public ::testing::Test {
     world.receive(Forget{task_key("v1")});
   }
   Effects go_on(const std::string& content = kResult, const std::string& job = "j1") {
-    return world.receive(protocol::Run{task_key("v2", job), 1, {ref("y", content)}, false, {"y"}});
+    return world.receive(
+        protocol::TaskAssignment{{{task_key("v2", job), 1, {ref("y", content)}, false, {"y"}}}});
   }
 
   World world{roomy()};

@@ -52,10 +52,10 @@ TEST_F(Loans, TakeUnusedMemoryFirstAndThenThatOfTheWeights) {
   const Effects all = run_out(spare);
   EXPECT_EQ(compute_in(all).borrowed_bytes, 240 * kMb);
   EXPECT_EQ(effects_of<Retain>(all).at(0).bytes, 0U);
-  EXPECT_TRUE(published<protocol::TaskFailed>(world_->all).empty());
+  EXPECT_TRUE(published<protocol::TaskFailure>(world_->all).empty());
 
   const Effects end = run_out(all);
-  EXPECT_EQ(published<protocol::TaskFailed>(end).size(), 1U);
+  EXPECT_EQ(published<protocol::TaskFailure>(end).size(), 1U);
   EXPECT_EQ(effects_of<Retain>(end).at(0).bytes, 100 * kMb);
 }
 

@@ -43,20 +43,17 @@ TEST(Pace, GoesToTheHubAtOnceAndWithEachHello) {
   config.pace = of(10);
   Core core(config);
   using protocol::Pace;
-  EXPECT_THAT(testing::published<Pace>(core.step(Connected{}, {})), ::testing::ElementsAre(of(10)));
+  EXPECT_EQ(testing::published<protocol::Hello>(core.step(Connected{}, {})).at(0).pace, of(10));
   EXPECT_THAT(testing::published<Pace>(core.step(Measured{of(5)}, {})),
               ::testing::ElementsAre(of(5)));
-  EXPECT_THAT(testing::published<Pace>(core.step(HubOnline{}, {})), ::testing::ElementsAre(of(5)));
+  EXPECT_EQ(testing::published<protocol::Hello>(core.step(HubOnline{}, {})).at(0).pace, of(5));
 }
 
-TEST(Sources, AreToldWithEachHelloIfThereAreAny) {
-  using protocol::Sources;
+TEST(Sources, AreToldWithEachHello) {
   CoreConfig config;
-  EXPECT_THAT(testing::published<Sources>(Core(config).step(Connected{}, {})),
-              ::testing::IsEmpty());
-  config.sources = {{"door"}};
-  EXPECT_THAT(testing::published<Sources>(Core(config).step(Connected{}, {})),
-              ::testing::ElementsAre(config.sources));
+  config.sources = {"door"};
+  const auto hellos = testing::published<protocol::Hello>(Core(config).step(Connected{}, {}));
+  EXPECT_EQ(hellos.at(0).sources, config.sources);
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace hyps::worker::testing {
 namespace {
 
 using protocol::Heartbeat;
-using protocol::TaskFailed;
+using protocol::TaskFailure;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
@@ -160,9 +160,9 @@ TEST(WorkerPartition, OneAboveTheBudgetIsRefusedAndSaidSo) {
   const Effects effects = world.assign({assigned("v1", 51)});
   EXPECT_TRUE(effects_of<Fetch>(effects).empty());
   EXPECT_THAT(published<Heartbeat>(world.pass(1000)).at(0).problem, HasSubstr("m@1/v1 needs"));
-  const auto failed = published<TaskFailed>(world.run("v1", {ref("a", "AA")}));
+  const auto failed = published<TaskFailure>(world.run("v1", {ref("a", "AA")}));
   ASSERT_EQ(failed.size(), 1U);
-  EXPECT_FALSE(failed[0].permanent);
+  EXPECT_FALSE(failed[0].is_permanent());
   EXPECT_THAT(failed[0].message, HasSubstr("memory"));
 }
 
@@ -182,9 +182,9 @@ TEST(WorkerPartition, AFailedFetchFailsItsTasksAndIsTriedAgain) {
   world.run("v1", {ref("a", "AA")});
   world.tensor("v1", "a", "AA");
   const Effects effects = world.send(FetchFailed{fetch.serial, "the hub does not have it"});
-  const auto failed = published<TaskFailed>(effects);
+  const auto failed = published<TaskFailure>(effects);
   ASSERT_EQ(failed.size(), 1U);
-  EXPECT_FALSE(failed[0].permanent);
+  EXPECT_FALSE(failed[0].is_permanent());
   EXPECT_THAT(published<Heartbeat>(effects).at(0).problem, HasSubstr("the hub does not have it"));
   EXPECT_TRUE(effects_of<Fetch>(world.pass(4000)).empty());
   world.settle(world.pass(1000));
@@ -200,7 +200,7 @@ TEST(WorkerPartition, AFailedLoadFailsItsTasksAndIsTriedAgainLater) {
   world.run("v1", {ref("a", "AA")});
   world.tensor("v1", "a", "AA");
   const Effects effects = world.send(LoadFailed{load.serial, "no memory"});
-  EXPECT_EQ(published<TaskFailed>(effects).size(), 1U);
+  EXPECT_EQ(published<TaskFailure>(effects).size(), 1U);
   EXPECT_TRUE(effects_of<Load>(effects).empty()) << "not at once: that would be a busy loop";
   world.settle(world.pass(5000));
   EXPECT_EQ(published<Heartbeat>(world.pass(1000)).at(0).loaded.size(), 1U);
@@ -301,8 +301,7 @@ TEST(WorkerPartition, AReserveTakesMemoryFromTheOthersOnlyWhileItIsInUse) {
   settings.limits.bytes = 10;
   World world(settings);
   world.send(Connected{});
-  world.receive(protocol::Reserves{1});
-  world.assign({assigned("v1", 40), assigned("v2", 60)});
+  world.receive(protocol::Assign{kIncarnation, {assigned("v1", 40), assigned("v2", 60)}, 1});
   Needs large = kStreaming;
   large.activations = 30;
   for (const Serial serial : {1U, 2U}) {
@@ -321,16 +320,14 @@ TEST(WorkerPartition, AReserveTakesMemoryFromTheOthersOnlyWhileItIsInUse) {
 TEST(WorkerPartition, AChangedWeightIsReportedSeveralTimesUnderOneNumber) {
   World world;
   world.ready({assigned("v1")});
-  world.receive(protocol::hub_capabilities());
   world.send(WeightsChanged{1, Milliseconds(20'000)});
   world.send(WeightsChanged{1, Milliseconds(20'000)});
   const protocol::WeightFault expected{1, PlanId("m@1"), PartitionName("v1"), 21'000};
-  EXPECT_EQ(published<protocol::HealthReport>(world.pass(1000)).at(0).fault, expected);
+  EXPECT_EQ(published<protocol::Heartbeat>(world.pass(1000)).at(0).fault, expected);
   for (int i = 0; i < 10; ++i) world.pass(1000);
-  EXPECT_EQ(published<protocol::HealthReport>(world.pass(1000)).at(0).fault.number, 0U);
+  EXPECT_EQ(published<protocol::Heartbeat>(world.pass(1000)).at(0).fault.number, 0U);
   world.send(HubOnline{});
-  world.receive(protocol::hub_capabilities());
-  EXPECT_EQ(published<protocol::HealthReport>(world.pass(1000)).at(0).fault.number, 1U);
+  EXPECT_EQ(published<protocol::Heartbeat>(world.pass(1000)).at(0).fault.number, 1U);
 }
 
 // With 14 each reads nothing again, with 28 it is faster still: 68 for them, as above.

@@ -12,8 +12,8 @@ class WorkerSharing : public ::testing::Test {
  protected:
   void SetUp() override { world.ready({assigned("h1"), assigned("h2"), assigned("h3")}); }
   Effects run_sharing(const std::string& partition, const std::string& content = "input") {
-    return world.receive(
-        protocol::Run{task_key(partition, "j1"), 1, {ref("a", content)}, false, {"a"}});
+    return world.receive(protocol::TaskAssignment{
+        {{task_key(partition, "j1"), 1, {ref("a", content)}, false, {"a"}}}});
   }
   Effects begin_stream(const std::string& partition, std::uint64_t stream, std::uint64_t offset,
                        const std::string& part) {
@@ -129,8 +129,8 @@ TEST_F(WorkerSharing, ATaskOfTheWholeMemoryIsAloneBesideThoseThatShareWithIt) {
   const std::string content(1500, 'x');
   other.run("h1", {ref("a", content), ref("b", std::string(1400, 'y'))});
   other.tensor("h1", "a", content);
-  other.receive(
-      protocol::Run{task_key("h2", "j1"), 1, {ref("a", content), ref("c", "c")}, false, {"a"}});
+  other.receive(protocol::TaskAssignment{
+      {{task_key("h2", "j1"), 1, {ref("a", content), ref("c", "c")}, false, {"a"}}}});
   EXPECT_EQ(effects_of<Compute>(other.tensor("h1", "b", std::string(1400, 'y'))).size(), 1U);
 }
 

@@ -81,8 +81,8 @@ class WorkerShell : public ::testing::Test {
     return assigned;
   }
   void run(const partition::Partition& part, const Blob& input, const std::string& job = "job1") {
-    hub_.send(protocol::Run{
-        task(part, job), 1, {{part.inputs[0].name, input.size(), digest_of(input.bytes())}}});
+    hub_.send(protocol::TaskAssignment{
+        {{task(part, job), 1, {{part.inputs[0].name, input.size(), digest_of(input.bytes())}}}}});
     hub_.send_tensor(task(part, job), 1, part.inputs[0].name, input);
   }
   // It knows how long one takes: from now on it tries what several gain.
@@ -159,11 +159,11 @@ TEST_F(WorkerShell, OneOfABatchThatIsToBlameFailsAlone) {
   run(middle(), random_input(1).data, "good");
   run(middle(), Blob::copy_of("of another size"), "bad");
   const auto done = hub_.next<protocol::TaskDone>();
-  const auto failed = hub_.next<protocol::TaskFailed>();
+  const auto failed = hub_.next<protocol::TaskFailure>();
   ASSERT_TRUE(done && failed);
   EXPECT_EQ(done->task.job.text, "good");
   EXPECT_EQ(failed->task.job.text, "bad");
-  EXPECT_TRUE(failed->permanent);
+  EXPECT_TRUE(failed->is_permanent());
 }
 
 TEST_F(WorkerShell, AWaitForMoreOfABatchEnds) {
@@ -179,9 +179,9 @@ TEST_F(WorkerShell, AnImageThatIsNoneFailsForGood) {
   const auto& ingest = plan_.partitions.front();
   hub_.send(protocol::Assign{kIncarnation, {assignment(ingest)}});
   run(ingest, Blob::copy_of("this is no image"));
-  const auto failed = hub_.next<protocol::TaskFailed>();
+  const auto failed = hub_.next<protocol::TaskFailure>();
   ASSERT_TRUE(failed.has_value());
-  EXPECT_TRUE(failed->permanent);
+  EXPECT_TRUE(failed->is_permanent());
   EXPECT_FALSE(failed->message.empty());
 }
 

@@ -9,7 +9,7 @@ namespace {
 
 using protocol::Heartbeat;
 using protocol::TaskDone;
-using protocol::TaskFailed;
+using protocol::TaskFailure;
 
 TEST(WorkerTask, ComputesWhenRunAndAllInputsAreHere) {
   World world;
@@ -235,7 +235,7 @@ TEST(WorkerTask, TasksThatExpireTogetherDoubleTheTimeoutOnce) {
 TEST(WorkerTask, ResendsAResultAtGrowingIntervals) {
   World world;
   world.ready({assigned("v1")});
-  world.receive(protocol::Run{task_key("v1", "j1"), 1, {ref("a", "in")}, true});
+  world.receive(protocol::TaskAssignment{{{task_key("v1", "j1"), 1, {ref("a", "in")}, true}}});
   world.computed(effects_of<Compute>(world.tensor("v1", "a", "in")).at(0));
   std::vector<int> resent_at;
   for (int second = 1; second <= 70; ++second) {
@@ -349,10 +349,10 @@ TEST(WorkerTask, AFailedComputationIsToldWithItsKindAndForgotten) {
   world.ready({assigned("v1")});
   world.run("v1", {ref("a", "AA")});
   const auto computes = world.settle(world.tensor("v1", "a", "AA"));
-  const auto failed = published<TaskFailed>(world.send(ComputeFailed{
+  const auto failed = published<TaskFailure>(world.send(ComputeFailed{
       computes.at(0).items.at(0).task, protocol::FailureCode::bad_input, "no image"}));
   ASSERT_EQ(failed.size(), 1U);
-  EXPECT_TRUE(failed[0].permanent);
+  EXPECT_TRUE(failed[0].is_permanent());
   EXPECT_EQ(failed[0].message, "no image");
   EXPECT_EQ(failed[0].epoch, 1U);
   EXPECT_TRUE(published<Heartbeat>(world.pass(1000)).at(0).tasks.empty());
@@ -390,9 +390,9 @@ TEST(WorkerTask, BoundsOnTasksAndBytesHold) {
 TEST(WorkerTask, InputsBeyondTheBuffersFailWithAReason) {
   World world;
   world.ready({assigned("v1")});
-  const auto failed = published<TaskFailed>(world.run("v1", {ref("a", std::string(1001, 'x'))}));
+  const auto failed = published<TaskFailure>(world.run("v1", {ref("a", std::string(1001, 'x'))}));
   ASSERT_EQ(failed.size(), 1U);
-  EXPECT_FALSE(failed[0].permanent);
+  EXPECT_FALSE(failed[0].is_permanent());
   EXPECT_THAT(failed[0].message, ::testing::HasSubstr("memory"));
 }
 
@@ -423,7 +423,7 @@ TEST(WorkerTask, AloneOneMayHoldMoreThanAllTogether) {
 TEST(WorkerTask, AReplicaAnnouncesAndSendsItsOutputsOnlyWhenAsked) {
   World world;
   world.ready({assigned("v1")});
-  const protocol::Run announce{task_key("v1", "j1"), 1, {ref("a", "in")}, true};
+  const protocol::TaskAssignment announce{{{task_key("v1", "j1"), 1, {ref("a", "in")}, true}}};
   world.receive(announce);
   const auto computes = effects_of<Compute>(world.tensor("v1", "a", "in"));
   ASSERT_EQ(computes.size(), 1U);
@@ -434,24 +434,24 @@ TEST(WorkerTask, AReplicaAnnouncesAndSendsItsOutputsOnlyWhenAsked) {
   EXPECT_EQ(published<protocol::TaskDone>(again).size(), 1U) << "nobody has answered";
   EXPECT_TRUE(effects_of<SendTensor>(again).empty());
 
-  protocol::Run asked = announce;
-  asked.digests_only = false;
+  protocol::TaskAssignment asked = announce;
+  asked.steps[0].digests_only = false;
   const Effects sent = world.receive(asked);
   ASSERT_EQ(effects_of<SendTensor>(sent).size(), 1U);
   EXPECT_EQ(effects_of<SendTensor>(sent)[0].data.text(), "result");
-  world.receive(protocol::Forget{announce.task});
+  world.receive(protocol::Forget{announce.steps[0].task});
   EXPECT_EQ(world.core.held_bytes(), 0U);
 }
 
-TEST(WorkerTask, AnOutputThatTheRunCallsSharedIsNotSent) {
+TEST(WorkerTask, AnOutputThatIsKeptIsNotSent) {
   World world;
   world.ready({assigned("v1")});
-  protocol::Run run{task_key("v1"), 1, {ref("a", "input")}, false, {"y"}};
+  protocol::TaskAssignment run{{{task_key("v1"), 1, {ref("a", "input")}, false, {}, {"y"}}}};
   world.receive(run);
   const Effects kept = world.computed(effects_of<Compute>(world.tensor("v1", "a", "input")).at(0));
   EXPECT_EQ(published<TaskDone>(kept).at(0).outputs.size(), 1U);
   EXPECT_TRUE(effects_of<SendTensor>(kept).empty());
-  run.shared.clear();
+  run.steps[0].kept.clear();
   EXPECT_EQ(effects_of<SendTensor>(world.receive(run)).size(), 1U);
 }
 

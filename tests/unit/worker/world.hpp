@@ -96,7 +96,7 @@ class World {
   }
   Effects run(const std::string& partition, const std::vector<protocol::TensorRef>& inputs,
               Epoch epoch = 1, const std::string& job = "j1") {
-    return receive(protocol::Run{task_key(partition, job), epoch, inputs});
+    return receive(protocol::TaskAssignment{{{task_key(partition, job), epoch, inputs}}});
   }
   // The whole tensor as one chunk.
   Effects tensor(const std::string& partition, const std::string& tensor_name,

@@ -22,8 +22,6 @@ Result<Plan> plan_tiles(const Order& order, TileSearch::Groups groups, bool is_f
 }  // namespace
 
 Result<Plan> plan_ftp_wst_s(const Order& order) {
-  if (!order.devices.front().hub.overlaps)
-    return invalid("ftp-wst-s needs release 0.3.0 on the hub: upgrade it");
   return plan_tiles(order, TileSearch::Groups::reusing, /*is_fixed=*/false);
 }
 

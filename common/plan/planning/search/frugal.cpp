@@ -21,7 +21,7 @@ struct Fitting {
 Result<Fitting> fitting(const std::vector<Device>& devices, const PlanFor& plan_for_devices) {
   HYPS_TRY(Plan plan, plan_for_devices(devices));
   const Placement placement = place(plan, devices, {}, {});
-  Holdings held(devices);
+  Holdings held;
   for (auto& part : plan.partitions) {
     const auto worker = placement.worker_of.find(part.name);
     if (worker == placement.worker_of.end()) return invalid(placement.unplaced.front().reason);

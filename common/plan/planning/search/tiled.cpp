@@ -91,7 +91,6 @@ class Search {
       if (device->quarantined) continue;
       all.push_back(speed);
       if (device->safe_zone) safe.push_back(speed);
-      if (device->safe_zone && !device->features.picture) known_.ingest = false;
     }
     all_ = crews_of(std::move(all));
     safe_ = crews_of(std::move(safe));
@@ -140,8 +139,7 @@ class Search {
 
     improve(layers, chosen);
     stagger(chosen);
-    if (search_.groups == TileSearch::Groups::any && devices_.front().hub.overlaps &&
-        alone.saved_s > 0) {
+    if (search_.groups == TileSearch::Groups::any && alone.saved_s > 0) {
       Tried reusing = best_reusing(layers, {}, alone.groups.front(), chosen.seconds);
       if (reusing.seconds < chosen.seconds) chosen = std::move(reusing);
     }
@@ -173,18 +171,12 @@ class Search {
             search_.is_fixed ? std::vector<double>() : crew};
   }
 
-  // A hub that reports no speeds cannot join grids either. Even shares are bands.
-  [[nodiscard]] bool may_be_grids() const {
-    return !search_.is_fixed && std::any_of(devices_.begin(), devices_.end(),
-                                            [](const Device& device) { return device.gflops > 0; });
-  }
-
   // The groups with cells for bands: those have fewer neighbours' pixels to compute or to take.
   [[nodiscard]] Tried best_grids(const Groups& bands) const {
     Tried best{std::numeric_limits<double>::infinity(), {}};
     int most = 0;
     for (const auto& group : bands) most = std::max(most, group.count);
-    for (int columns = 2; may_be_grids() && columns * 2 <= most; ++columns) {
+    for (int columns = 2; !search_.is_fixed && columns * 2 <= most; ++columns) {
       Groups grids = bands;
       bool is_any = false;
       for (auto& group : grids) {
@@ -237,7 +229,7 @@ class Search {
 
   void fix_workers(Plan& plan) const {
     Plan banded = plan;
-    refine(graph_, banded, devices_, known_);
+    refine(graph_, banded, devices_);
     const Placement placement = place(banded, devices_, {}, {});
     for (partition::Partition& part : plan.partitions) {
       const auto placed = placement.worker_of.find(part.name);
@@ -312,7 +304,7 @@ class Search {
   }
 
   [[nodiscard]] double seconds(Plan plan) const {
-    refine(graph_, plan, devices_, known_, &footprints_);
+    refine(graph_, plan, devices_, &footprints_);
     return predict_latency_s(plan, place(plan, devices_, {}, {}), devices_, Link());
   }
 
@@ -322,7 +314,6 @@ class Search {
   const TileSearch search_;
   std::vector<std::vector<double>> all_;   // crews
   std::vector<std::vector<double>> safe_;  // for the picture, which only the safe zone may see
-  partition::KnowBands known_;
   mutable partition::FootprintCache footprints_;
 };
 
