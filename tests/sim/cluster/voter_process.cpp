@@ -26,6 +26,7 @@ struct Hear {
     if (e.online && !e.retained) process.step(voter::HubOnline{});
   }
   void operator()(const bus::UserInput&) const {}
+  void operator()(const bus::OtherProtocol&) const {}
   void operator()(const bus::UserQuery&) const {}
   void operator()(const bus::ForeignMessage&) const {}
   template <typename Tensor>

@@ -26,10 +26,7 @@ class PacesOfModels : public testing::Test {
       w.advance(500);
     }
   }
-  double told() {
-    const auto paces = model_paces(w.state().workers).paces;
-    return paces.empty() ? 0 : paces.front().gflops;
-  }
+  double told() { return w.query("worker", "w1")["model_gflops"].value("net", 0.0); }
 
   World w{counted_config()};
 
@@ -119,7 +116,7 @@ TEST_F(PacesOfModels, GoWithTheirModel) {
   compute(5, 100);
   w.request(protocol::Remove{1, kNet});
   w.run_dry();
-  EXPECT_TRUE(model_paces(w.state().workers).paces.empty());
+  EXPECT_TRUE(w.query("worker", "w1")["model_gflops"].empty());
 }
 
 }  // namespace

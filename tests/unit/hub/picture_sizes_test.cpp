@@ -49,7 +49,8 @@ TEST_F(SizesOfPictures, GoWithTheirModel) {
   ask(1000);
   w.request(protocol::Remove{1, ModelName("net")});
   w.run_dry();
-  EXPECT_TRUE(picture_sizes(w.state()).models.empty());
+  w.deploy();
+  EXPECT_EQ(told(), 0U);
 }
 
 }  // namespace

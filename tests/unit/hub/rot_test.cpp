@@ -169,7 +169,7 @@ TEST_F(HubRot, ABundleWaitsForItsModelsFiles) {
   w.request(protocol::PartPut{model.digest, model.bytes, 0, Blob::copy_of("the model")});
   const auto* damaged = told_managers();
   ASSERT_NE(damaged, nullptr);
-  EXPECT_EQ(damaged->plans.size(), 1U);
+  EXPECT_EQ(damaged->damaged.size(), 1U);
 }
 
 TEST_F(HubRot, WhatIsMissingIsKnownAfterARestart) {

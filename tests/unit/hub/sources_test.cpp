@@ -95,7 +95,8 @@ TEST_F(Sources, TheirWorkerGetsTheModelAndComputesTheirPictures) {
   EXPECT_EQ(computed_v01("second"), own);
   EXPECT_EQ(computed_v01("third"), first_of("v01"));
   w.advance(601'000);
-  EXPECT_TRUE(source_workers(w.state()).workers.empty()) << "no picture has come for long";
+  w.from_manager(protocol::ManagerHello{"m1"});
+  EXPECT_TRUE(wanted().empty()) << "no picture has come for long";
 }
 
 TEST_F(Sources, OthersHelpWhereTheirWorkerIsBusy) {

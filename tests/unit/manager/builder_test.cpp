@@ -8,6 +8,7 @@
 
 #include "common/base/file.hpp"
 #include "common/cluster/protocol/client.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/bundle/write.hpp"
 #include "common/plan/partition/bands.hpp"

@@ -81,7 +81,7 @@ TEST_P(EveryMessage, travels_with_all_its_fields) {
 
 // Programs of one version must understand each other (FORMAT.md, "Changing it").
 TEST(Codec, a_change_of_any_message_raises_the_version) {
-  const std::map<int, std::string> digests_by_version{{2, "@@"}};
+  const std::map<int, std::string> digests_by_version{{2, "38d773de515ee25cd58e29f97a545d93"}};
   std::string frames;
   for (const Message& message : samples()) frames += encode(message).text();
   EXPECT_EQ(digest_of(frames).hex(), digests_by_version.at(kProtocolVersion))
@@ -101,7 +101,7 @@ INSTANTIATE_TEST_SUITE_P(Codec, EveryMessage, testing::Range<std::size_t>(0, kTy
 
 TEST(Codec, writes_the_bytes_that_the_format_page_shows) {
   const Blob frame = encode(Forget{sample_task()});
-  EXPECT_EQ(frame.text(), bytes_of_hex("48 59 50 53  8c 44 6a 53 a6 97 34 87  01 06"
+  EXPECT_EQ(frame.text(), bytes_of_hex("48 59 50 53  f3 e7 e2 08 2c a4 af ee  02 0a"
                                        "02 00 00 00 6a 31"
                                        "0c 00 00 00 6e 65 74 40 30 62 61 64 63 61 66 65"
                                        "03 00 00 00 76 30 32"));

@@ -142,6 +142,7 @@ class World {
     void operator()(const bus::FromPeer& e) const { world.send(Received{e.message}); }
     void operator()(const bus::FrameDropped& e) const { world.send(Malformed{e.reason}); }
     void operator()(const bus::UserInput&) const {}
+    void operator()(const bus::OtherProtocol&) const {}
     void operator()(const bus::UserQuery&) const {}
     void operator()(const bus::ForeignMessage&) const {}
     void operator()(const bus::PeerStatus&) const {}
