@@ -13,6 +13,7 @@ class Copies : public testing::Test {
     w.plan = uncut_plan();
     for (const char* id : {"w1", "w2", "w3"}) {
       w.add_worker(id, true);
+      w.run_dry();
       w.workers.at(id).fuses = true;
       w.workers.at(id).input_timeout = Milliseconds(60'000);
       w.workers.at(id).compute_us = 1'000'000;

@@ -73,7 +73,7 @@ TEST_F(HubLiveness, ManagersAreToldHowFastWorkersAre) {
   w.to_manager.clear();
   for (int i = 0; i < 20; ++i) w.advance(100);
   const auto workers = w.snapshot().workers;
-  ASSERT_EQ(workers.size(), 2U);
+  ASSERT_EQ(workers.size(), 3U);
   EXPECT_EQ(workers[0].pace, pace);
   EXPECT_EQ(workers[1].pace, protocol::Pace());
   EXPECT_DOUBLE_EQ(w.query("worker", "w1").value("gflops", 0.0), 25);

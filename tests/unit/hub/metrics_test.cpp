@@ -145,11 +145,12 @@ TEST_F(Metrics, TellOfTheHubItself) {
 TEST_F(Metrics, ShowAPisUnderVoltageAndThrottling) {
   protocol::Heartbeat heartbeat;
   heartbeat.incarnation = w.state().workers.at(WorkerId("w1")).info.incarnation;
-  heartbeat.problem = protocol::kUnderVoltage.message + "; something else";
+  heartbeat.problems = {protocol::kUnderVoltage, {protocol::ProblemCode::other, "something else"}};
   w.from_worker("w1", heartbeat);
   EXPECT_EQ(value("hyps_worker_under_voltage{worker=\"w1\"}"), 1);
   EXPECT_EQ(value("hyps_worker_under_voltage{worker=\"w2\"}"), 0);
   EXPECT_EQ(value("hyps_worker_thermal_throttling{worker=\"w1\"}"), 0);
+  heartbeat.problems = {protocol::kThermalThrottling};
   heartbeat.problem = protocol::kThermalThrottling.message;
   w.from_worker("w1", heartbeat);
   EXPECT_EQ(value("hyps_worker_thermal_throttling{worker=\"w1\"}"), 1);

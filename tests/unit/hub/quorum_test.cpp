@@ -72,7 +72,7 @@ TEST_F(Quorum, TwoOfThreeComputeAndAllTakeTurns) {
 
 TEST_F(Quorum, WorkersWithEqualFingerprintsVoteTogether) {
   deploy({.replicas = 3, .quorum = 2}, {"w1", "w2", "w3"});
-  w_.workers.at("w1").info.isa = "another";
+  w_.workers.at("w1").info.arithmetic = "another";
   greet();
   w_.pass(1000);
   run(3);

@@ -136,6 +136,7 @@ TEST(Demand, CheckpointsThatWouldWearOutACardStartAStream) {
 
 TEST_F(Ranking, WaitingFramesAskForAnIdleWorker) {
   w.add_worker("w4", true);
+  w.run_dry();
   w.workers.at("w4").fuses = true;
   for (const Event& event : w.workers.at("w4").hello()) w.step(event);
   film(5);

@@ -42,8 +42,8 @@ TEST_F(RefusedPeers, JobsWaitUntilTheirWorkerIsUpgraded) {
 }
 
 TEST_F(RefusedPeers, ANewerOneAsksForAnUpgradeOfTheHub) {
-  hear({bus::Role::voter, "v2"}, protocol::kProtocolVersion + 1);
-  EXPECT_THAT(problem(), testing::AllOf(testing::StartsWith("the voter v2 speaks"),
+  hear({bus::Role::manager, "m2"}, protocol::kProtocolVersion + 1);
+  EXPECT_THAT(problem(), testing::AllOf(testing::StartsWith("the manager m2 speaks"),
                                         testing::EndsWith("upgrade the hub")));
 }
 

@@ -10,22 +10,28 @@ namespace {
 
 class HubSharing : public testing::Test {
  protected:
-  void begin(Config config = counted_config(), bool relays = false, bool two_workers = false,
-             bool keep_results = false) {
+  // w1 has the first slice, `second` has the other, and `maker` has all other partitions.
+  void begin(Config config = counted_config(), bool relays = false, const char* second = "w1",
+             const char* maker = "maker") {
     config.share_inputs_above = 0;
     if (!relays) config.max_relay_bytes = 0;
     w = std::make_unique<World>(config);
-    w->add_worker("w1", true);
-    if (two_workers) w->add_worker("w2", true);
-    if (!keep_results) forget_at_once();
+    for (const char* id : {"w1", "w2", "maker"}) w->add_worker(id, true);
     w->deploy();
+    protocol::SetRoutes set{w->plan.id(), {}, ""};
+    for (const partition::Partition& part : w->plan.partitions) {
+      const char* worker = part.name.text == "h02.0" ? "w1" : maker;
+      set.routes.push_back({part.name, WorkerId(part.name.text == "h02.1" ? second : worker), 100});
+    }
+    w->from_manager(set);
+    w->run_dry();
   }
   // Delivers until the worker has been given both slices.
   Step run_until_shared() {
     for (int i = 0; i < 10'000 && w->deliver_next(); ++i) {
       for (const auto& packet : w->network) {
         const auto* run = step_in(packet.message);
-        if (run != nullptr && !run->shared.empty()) return *run;
+        if (run != nullptr && run->task.partition.text == "h02.1") return *run;
       }
     }
     ADD_FAILURE() << "nothing is shared";
@@ -40,20 +46,11 @@ class HubSharing : public testing::Test {
     EXPECT_TRUE(w->violations.empty());
   }
 
-  // As workers of 0.1.0 do with what they made.
-  void forget_at_once() {
-    w->run_dry();
-    for (auto& [id, worker] : w->workers) {
-      worker.info.arithmetic = "0.1.0";
-      for (const Event& event : worker.hello()) w->step(event);
-    }
-  }
-
   std::unique_ptr<World> w;
 };
 
 TEST_F(HubSharing, WhatAWorkerMadeItselfIsNotSentToIt) {
-  begin(counted_config(), false, false, true);
+  begin(counted_config(), false, "w1", "w1");
   w->infer("job1");
   finish();
   for (const char* tensor : {"x", "t", "u#0.2", "u#1.2", "y"}) {
@@ -62,14 +59,14 @@ TEST_F(HubSharing, WhatAWorkerMadeItselfIsNotSentToIt) {
 }
 
 TEST_F(HubSharing, WhenTheJobHasEndedNobodyKeepsItsResults) {
-  begin(counted_config(), false, false, true);
+  begin(counted_config(), false, "w1", "w1");
   w->infer("job1");
   finish();
   EXPECT_EQ(w->workers.at("w1").kept(), 0U);
 }
 
 TEST_F(HubSharing, NorIsItRelayed) {
-  begin(counted_config(), true, false, true);
+  begin(counted_config(), true, "w1", "w1");
   w->infer("job1");
   finish();
   for (const char* tensor : {"x", "t", "u#0.2", "u#1.2", "y"}) {
@@ -79,7 +76,7 @@ TEST_F(HubSharing, NorIsItRelayed) {
 }
 
 TEST_F(HubSharing, WhoBeganAnewHasNothingOfItsFormerLife) {
-  begin(counted_config(), false, false, true);
+  begin(counted_config(), false, "w1", "w1");
   w->infer("job1");
   for (int i = 0; i < 10'000 && w->computed("job1", "v01") == 0; ++i) w->deliver_next();
   w->kill_worker("w1");
@@ -111,7 +108,7 @@ TEST_F(HubSharing, WhatIsSmallTravelsWithEachOrder) {
 }
 
 TEST_F(HubSharing, WorkersDoNotShareWithEachOther) {
-  begin(counted_config(), false, true);
+  begin(counted_config(), false, "w2");
   w->infer("job1");
   finish();
   EXPECT_EQ(w->times_sent("t"), 2U);

@@ -358,7 +358,7 @@ TEST_F(Voting, TwoOfTwoThatDifferFailTooWhenTheFirstResultIsForwarded) {
 // process that gave it.
 TEST_F(Voting, AVoteIsOfTheProcessThatGaveIt) {
   begin(Mode::all, 3, 2, 3);
-  w.workers.at("w1").info.isa = "another";
+  w.workers.at("w1").info.arithmetic = "another";
   for (const Event& event : w.workers.at("w1").hello()) w.step(event);
   w.run_dry();
   for (const char* other : {"w2", "w3"}) w.workers.at(other).mute = true;
@@ -379,11 +379,11 @@ TEST_F(Voting, AVoteIsOfTheProcessThatGaveIt) {
   w.kill_worker("w1");
   w.ballots.clear();
   w.start_worker("w1");
-  ASSERT_NE(w.workers.at("w1").info.isa, "another");
+  ASSERT_NE(w.workers.at("w1").info.arithmetic, "another");
   for (const char* other : {"w2", "w3"}) w.workers.at(other).mute = false;
   w.settle(60'000);
   ASSERT_FALSE(votes_of("w1").empty());
-  EXPECT_EQ(votes_of("w1").front(), "another " + w.workers.at("w1").info.arithmetic);
+  EXPECT_EQ(votes_of("w1").front(), "another");
 }
 
 TEST_F(Voting, WhatALiarHasMadeAloneIsMadeAgain) {

@@ -201,7 +201,10 @@ TEST_F(ManagerImproving, APlanStaysWhileAWorkerAwaitsItsUpgrade) {
   join("w2");
   EXPECT_THAT(looks(10 * kCalm), IsEmpty());
   world_.worker_named("w3").refused = false;
-  EXPECT_THAT(effects_of<PrepareModel>(world_.show()), SizeIs(1));
+  world_.all.clear();
+  world_.show();
+  world_.pass(kCalm);
+  EXPECT_THAT(effects_of<PrepareModel>(world_.all), SizeIs(1));
 }
 
 }  // namespace

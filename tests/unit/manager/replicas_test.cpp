@@ -71,9 +71,9 @@ TEST_F(ManagerReplicas, ACopyThatIsLoadedTakesThePlaceOfOneThatIsGone) {
   world.worker_named(before[0].worker.text).online = false;
   world.settle(world.show());
   const auto after = routes().at("v2");
-  ASSERT_EQ(after.size(), 2U);
+  ASSERT_EQ(after.size(), 3U) << "two replicas, and a reserve for ties";
   EXPECT_EQ(after[0], before[1]) << "the same worker with the same epoch, first now";
-  EXPECT_GT(after[1].epoch, std::max(before[0].epoch, before[1].epoch));
+  EXPECT_GT(after.back().epoch, std::max(before[0].epoch, before[1].epoch));
 }
 
 TEST_F(ManagerReplicas, AWorkerInQuarantineKeepsItsCopiesInTheShadowOfAnotherThatCounts) {
