@@ -455,9 +455,6 @@ struct ClusterStatus {
   Texts missing_services{};
   std::map<std::string, std::int64_t> images_refused{};  // By their error code.
   std::map<std::string, std::uint64_t> quarantines{};    // By worker.
-  [[nodiscard]] bool can(const char* what) const {
-    return std::ranges::count(capabilities, what) > 0;
-  }
   HYPS_KEYS(release, protocol, access, problem, capabilities, advice, workers_quarantined, unix_ms,
             disk_bytes_per_s, link_bytes_per_s, workers_online, workers_offline, votes_open, voters,
             dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,

@@ -210,7 +210,7 @@ void CameraEvents::put(const Peer& peer, const protocol::PutEvents& put,
     }
     store_counts();
     if (auto surplus = index_.trim(); !surplus.empty()) io_.erase(std::move(surplus));
-    io_.confirm(peer, request, R"({"several_cameras":true})");
+    io_.confirm(peer, request, "{}");
   });
 }
 

@@ -68,7 +68,6 @@ void ManagerNode::prepare(const manager::PrepareModel& order) {
                                             .devices = order.devices,
                                             .running = order.running,
                                             .options = order.options,
-                                            .hub = order.hub,
                                             .deployment = order.deployment});
   if (const auto* failure = std::get_if<manager::BuildFailure>(&chosen))
     return step(manager::PrepareFailed{order.work, failure->cause, failure->message});

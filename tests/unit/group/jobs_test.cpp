@@ -68,7 +68,8 @@ TEST(GroupJobs, AJobWaitsWhileItsRemovedModelIsRestored) {
   world.compute(1);
   const json refusal{{"job", world.jobs[0].job.text},
                      {"state", "refused"},
-                     {"error", "no model is called 'part-1'; deploy it first"}};
+                     {"error", "no model is called 'part-1'; deploy it first"},
+                     {"error_code", "unknown_model"}};
   world.step(Answered{Blob::of(refusal.dump())});
   world.wait(100);
   EXPECT_TRUE(world.models.contains(kModel.text));

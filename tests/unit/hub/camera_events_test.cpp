@@ -240,8 +240,6 @@ TEST_F(EventHistory, OneRequestStoresTheScenesOfSeveralCameras) {
     w.request(protocol::PutRecord{1, key, "{}"});
   w.request(
       protocol::PutEvents{1, "door\nshed\nyard", {event(1), event(2, "cat", "yard")}, "a\nb\nc"});
-  EXPECT_THAT(std::get<protocol::Reply>(w.to_client.back()).json,
-              testing::HasSubstr("several_cameras"));
   EXPECT_THAT(ids(), ElementsAre(2, 1));
   EXPECT_EQ(w.query("scene", "door")["scene"], "a");
   EXPECT_EQ(w.query("scene", "shed")["scene"], "");

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "common/plan/partition/banding.hpp"
+#include "common/plan/partition/bands.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {
@@ -25,7 +26,14 @@ int check_pieces(const cnn::Graph& graph, const Plan& plan) {
   int pieces = 0;
   for (const Partition& part : plan.partitions) {
     if (!is_sibling(part.kind) || part.layers != std::vector<std::string>{"a"}) continue;
-    const auto made = cnn::run_reference(extract(graph, plan, part).value(), image);
+    const std::vector<cnn::Value>& bands = plan.partitions.front().outputs;
+    const auto given = cut_into_bands(bands, image);
+    std::vector<cnn::Tensor> inputs;
+    for (const cnn::Value& input : part.inputs) {
+      const auto band = std::ranges::find(bands, input.name, &cnn::Value::name);
+      inputs.push_back(given.at(static_cast<std::size_t>(band - bands.begin())));
+    }
+    const auto made = cnn::run_reference(extract(graph, plan, part).value(), inputs);
     EXPECT_TRUE(made.ok()) << made.error().message;
     for (std::size_t i = 0; i < part.outputs.size(); ++i) {
       const auto piece = piece_of(whole, part.outputs[i], part, plan);
