@@ -74,7 +74,7 @@ void WorkerProcess::on_start() {
   config.info.safe_zone = setup_.safe;
   if (setup_.safe) config.sources = {"gate"};
   config.info.isa = fmt::format("isa{}", setup_.arithmetic);
-  config.info.arithmetic = std::string(protocol::kStepsRevision) + "simulated";
+  config.info.arithmetic = config.info.isa + std::string(protocol::kStepsRevision) + "simulated";
   if (setup_.id == kAccelerator) {
     config.info.isa = protocol::kAcceleratorIsa;
   } else {
