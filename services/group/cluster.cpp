@@ -7,6 +7,7 @@
 #include "common/cluster/messaging/stream.hpp"
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/protocol/large_models.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
 #include "common/cluster/runtime/process.hpp"
 
 namespace hyps::group {
@@ -31,6 +32,8 @@ std::vector<protocol::FileRef> files_of_model(const std::vector<protocol::FileRe
   }
   return files;
 }
+
+std::string spec_of_part(bool any_zone) { return protocol::encode_spec({.any_zone = any_zone}); }
 
 ModelName name_of(const std::vector<protocol::FileRef>& files, bool any_zone) {
   std::string text = any_zone ? "any-zone" : "";
@@ -201,13 +204,22 @@ void Cluster::perform(const Upload& effect) {
     return step(NotUploaded{effect.model,
                             file ? wanted.name + " is damaged on the disk" : file.error().message});
   }
+  const auto path = bundle.folder / protocol::kSpecFile;
+  const Status written = write_file(path, spec_of_part(any_zone_));
+  const auto file = written ? sending.uploader.add(path, protocol::kSpecFile) : written.error();
+  if (!file) {
+    sending_.erase(effect.model);
+    return step(NotUploaded{effect.model, file.error().message});
+  }
+  sending.files.push_back(*file);
   link_.publish_all(sending.uploader.on_tick(runtime::now().steady));
 }
 
 void Cluster::end_uploads() {
   std::vector<Uploaded> ended;
   for (auto& [name, sending] : sending_) {
-    if (sending.uploader.idle()) ended.push_back({name, std::move(sending.files)});
+    if (sending.uploader.idle())
+      ended.push_back({name, std::move(sending.files), spec_of_part(any_zone_)});
   }
   for (const Uploaded& upload : ended) {
     sending_.erase(upload.model);

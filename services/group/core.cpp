@@ -222,8 +222,7 @@ void Core::on(const Uploaded& event) {
   model->second.state = Model::State::uploaded;
   model->second.files = event.files;
   asked_[++last_request_] = {"deploy", event.model.text};
-  publish(protocol::Deploy{
-      last_request_, event.model, event.files, {}, {}, {}, {.any_zone = config_.any_zone}});
+  publish(protocol::Deploy{last_request_, event.model, event.files, event.spec});
 }
 
 void Core::on(const NotUploaded& event) {

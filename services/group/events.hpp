@@ -25,6 +25,7 @@ struct Left {};    // nobody waits for anything any more
 struct Uploaded {  // the files of a model are in the own hub
   ModelName model;
   std::vector<protocol::FileRef> files;
+  std::string spec = {};  // The content of model.json.
 };
 struct NotUploaded {
   ModelName model;

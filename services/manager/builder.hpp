@@ -16,17 +16,15 @@ namespace hyps::manager {
 
 struct BuildOrder {
   ModelName model;
-  std::filesystem::path files;     // folder with the model's files under their names
-  std::filesystem::path bundles;   // where to write: a folder for each partition
-  std::string wanted_plan_json;    // empty: plan
-  std::string wanted_replication;  // JSON; of a plan made here; empty: none
-  std::string wanted_objective;    // of a plan made here; empty: latency
+  std::filesystem::path files;    // folder with the model's files under their names
+  std::filesystem::path bundles;  // where to write: a folder for each partition
+  std::string wanted_plan_json;   // empty: plan
+  std::string wanted_objective;   // of a plan made here; empty: latency
   std::vector<planning::Device> devices;
   bool repairs = false;  // the wanted plan's files are made again: nothing about it may change
   Running running;       // not empty: to be clearly better than this one, or to fail
-  std::vector<protocol::BundleRef> were = {};  // bundles that are made again
   std::filesystem::path profiles = {};  // folder with <worker>.json of those that were profiled
-  protocol::ModelOptions options = {};
+  protocol::ModelSpec spec = {};
   planning::Deployment deployment = {};
 };
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "common/cluster/protocol/steps.hpp"
+#include "common/plan/planning/wanted_replication.hpp"
 
 namespace hyps::manager {
 
@@ -12,7 +13,7 @@ using protocol::ModelRecord;
 namespace {
 
 bool is_voted(const ModelRecord& model) {
-  const auto replication = partition::replication_from_json(model.wanted_replication);
+  const auto replication = planning::wanted_replication(model.spec);
   return replication && replication->votes();
 }
 
@@ -27,7 +28,7 @@ const partition::Plan* Context::plan_of(const ModelRecord& model) {
         {{"model", model.name.text}, {"error", plan.error().message}});
     return nullptr;
   }
-  if (model.options.any_zone) {
+  if (model.spec.any_zone) {
     for (partition::Partition& part : plan->partitions) part.safe_zone = false;
   }
   return &plans_.emplace(model.plan, std::move(*plan)).first->second;
@@ -47,11 +48,10 @@ void Context::forget_removed_plans() {
 }
 
 std::string Context::objective_of(const ModelRecord& model) const {
-  const std::string wanted = model.wanted_objective.empty() ? "latency" : model.wanted_objective;
-  const bool may_be_copied = model.wanted_replication.empty() || is_voted(model);
-  const bool follows_load = wanted == "latency" && !model.options.fixed_objective &&
-                            model.wanted_plan_json.empty() && may_be_copied;
-  return follows_load && hub.is_streaming(model.name) ? "throughput" : wanted;
+  const protocol::ModelSpec& spec = model.spec;
+  const bool may_be_copied = spec.replicas == 1 || is_voted(model);
+  const bool follows_load = spec.objective.empty() && spec.plan_json.empty() && may_be_copied;
+  return follows_load && hub.is_streaming(model.name) ? "throughput" : spec.first_objective();
 }
 
 planning::Deployment Context::deployment_of(const ModelRecord& model) const {
@@ -61,12 +61,12 @@ planning::Deployment Context::deployment_of(const ModelRecord& model) const {
       decoders.insert(protocol::decoders_of(worker.info.arithmetic));
   }
   // The references of spot checks may be from any decoder.
-  return {.has_constraints = model.options.has_constraints(),
-          .has_manual_cuts = !model.wanted_plan_json.empty() && !model.options.copies,
+  return {.has_constraints = model.spec.has_constraints(),
+          .has_manual_cuts = !model.spec.plan_json.empty() && !model.spec.copies,
           .serves_stream = objective_of(model) == "throughput",
           .compares_decoders = (decoders.size() > 1 && is_voted(model)) ||
                                std::ranges::any_of(model.files, is_reference),
-          .asks_all_replicas = model.options.all_replicas};
+          .asks_all_replicas = model.spec.asks_all_replicas()};
 }
 
 }  // namespace hyps::manager

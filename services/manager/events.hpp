@@ -60,14 +60,13 @@ struct PrepareModel {  // answered by Prepared or PrepareFailed
   ModelName model;
   std::vector<protocol::FileRef> files;
   std::string wanted_plan_json;
-  std::string wanted_replication;
   std::string wanted_objective;
   std::vector<planning::Device> devices;
   bool repairs = false;  // what is wanted is the plan that the hub has: its files are made again
   Running running;       // not empty: a plan is wanted only if it is clearly better than this one
   // These are the bundles of the plan that is being repaired or replaced.
   std::vector<protocol::BundleRef> were = {};
-  protocol::ModelOptions options = {};
+  protocol::ModelSpec spec = {};
   planning::Deployment deployment = {};
 };
 using Log = runtime::LogLine;

@@ -31,8 +31,8 @@ bool HubView::take(const protocol::Snapshot& snapshot) {
   for (const ModelRecord& model : snapshot.models) {  // A successor follows its model.
     names_.insert(model.name);
     plans_.insert(model.plan);
-    reports_[model.name].any_zone = model.options.any_zone;
-    reports_[model.name].is_durable = model.options.durable;
+    reports_[model.name].any_zone = model.spec.any_zone;
+    reports_[model.name].is_durable = model.spec.is_durable();
   }
   std::erase_if(reports_, [&](const auto& entry) { return !names_.contains(entry.first); });
   devices_.clear();

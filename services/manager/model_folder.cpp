@@ -1,26 +1,34 @@
 #include "services/manager/model_folder.hpp"
 
+#include <algorithm>
+
 #include "common/base/file.hpp"
+#include "common/base/ids.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
+#include "common/model/cnn/npy.hpp"
 #include "common/model/onnx/onnx.hpp"
-#include "services/manager/given_inputs.hpp"
+#include "common/plan/bundle/spec_file.hpp"
 
 namespace hyps::manager {
 
 namespace {
 
-Result<std::string> text_if_present(const std::filesystem::path& file) {
-  constexpr std::size_t kMaxBytes = 16U << 20U;
-  std::error_code error;
-  if (!std::filesystem::exists(file, error)) return std::string();
-  HYPS_TRY(const Blob text, read_file(file, kMaxBytes));
-  return std::string(text.text());
-}
-
-Result<cnn::Graph> load_graph(const std::filesystem::path& folder, bool half_weights) {
+Result<cnn::Graph> load_graph(const std::filesystem::path& folder,
+                              const protocol::ModelSpec& spec) {
+  constexpr std::size_t kMaxConstantBytes = 256U << 20U;
   // With fp16 weights, the client has fixed the inputs.
-  if (half_weights) return onnx::load_keeping_fp16(folder / "model.onnx");
-  HYPS_TRY(const onnx::GivenInputs given, read_given_inputs(folder));
+  if (spec.has_half_weights()) return onnx::load_keeping_fp16(folder / "model.onnx");
+  onnx::GivenInputs given;
+  for (const auto& [input, shape] : spec.shapes) {
+    if (std::ranges::any_of(shape, [](std::int64_t extent) { return extent < 1; }))
+      return invalid("the shape of the input '" + input + "' has a dimension below 1");
+    given.shapes[input] = shape;
+  }
+  for (const auto& [input, name] : spec.constants) {
+    if (!is_valid_name(name)) return invalid("'" + name + "' is not allowed as a file's name");
+    HYPS_TRY(const Blob file, read_file(folder / name, kMaxConstantBytes));
+    HYPS_TRY(given.constants[input], cnn::parse_npy(file));
+  }
   return onnx::load(folder / "model.onnx", given);
 }
 
@@ -42,27 +50,17 @@ Result<std::filesystem::path> unpack_linked(const std::filesystem::path& folder,
   return target;
 }
 
-Result<protocol::ModelOptions> linked_options(const std::filesystem::path& folder) {
-  HYPS_TRY(const std::string stated, text_if_present(folder / protocol::kRegionsFile));
-  if (!stated.empty()) return protocol::decode_options(stated);
-  HYPS_TRY(const std::string half, text_if_present(folder / protocol::kHalfWeightsFile));
-  HYPS_TRY(const std::string variant, text_if_present(folder / "variant.txt"));
-  return protocol::ModelOptions{.half_weights = !half.empty(),
-                                .fp16 = variant.find("fp16") != std::string::npos,
-                                .scaled_jpeg = variant.find("scaled JPEG") != std::string::npos};
-}
-
-Status add_stages(const std::filesystem::path& folder, const protocol::ModelOptions& options,
+Status add_stages(const std::filesystem::path& folder, const protocol::ModelSpec& spec,
                   const regions::Crops& crops, bundle::Pipeline& pipeline) {
-  HYPS_TRY(pipeline.stages.emplace_back(), read_stage(folder, options));
+  HYPS_TRY(pipeline.stages.emplace_back(), read_stage(folder, spec));
   pipeline.stages.back().crops = crops;
-  for (std::size_t i = 0; i < options.then.size(); ++i) {
-    regions::Crops next = bundle::crops_of(options)[i];
+  for (std::size_t i = 0; i < spec.then.size(); ++i) {
+    regions::Crops next = bundle::crops_of(spec.then, spec.max_crops)[i];
     next.parents = crops.parents;
     if (!crops.model.empty()) next.parents.push_back(crops.model);
     HYPS_TRY(const auto linked, unpack_linked(folder, protocol::linked_prefix(i)));
-    HYPS_TRY(const protocol::ModelOptions its_options, linked_options(linked));
-    const Status status = add_stages(linked, its_options, next, pipeline);
+    HYPS_TRY(const protocol::ModelSpec its_spec, bundle::read_spec(linked));
+    const Status status = add_stages(linked, its_spec, next, pipeline);
     if (!status) return status.error().about("--then " + next.model);
   }
   return {};
@@ -71,28 +69,23 @@ Status add_stages(const std::filesystem::path& folder, const protocol::ModelOpti
 }  // namespace
 
 Result<bundle::Stage> read_stage(const std::filesystem::path& folder,
-                                 const protocol::ModelOptions& options) {
+                                 const protocol::ModelSpec& spec) {
   bundle::Stage stage;
-  HYPS_TRY(stage.graph, load_graph(folder, options.half_weights));
-  if (options.fp16) stage.graph.precision = cnn::Precision::fp16;
+  HYPS_TRY(stage.graph, load_graph(folder, spec));
+  if (spec.precision == "fp16") stage.graph.precision = cnn::Precision::fp16;
   bundle::Extras& extras = stage.extras;
-  extras.half_weights = options.half_weights;
-  HYPS_TRY(extras.fast, bundle::read_fast(folder, stage.graph));
+  extras.spec = spec;
+  HYPS_TRY(extras.fast, bundle::read_fast(folder, spec, stage.graph));
   std::error_code absent;
   extras.separate_weights = std::filesystem::exists(folder / "weights.bin.1", absent);
-  HYPS_TRY(extras.labels, text_if_present(folder / "labels.txt"));
-  HYPS_TRY(extras.preprocess, text_if_present(folder / "reading.yaml"));
-  if (extras.preprocess.empty()) {
-    HYPS_TRY(extras.preprocess, text_if_present(folder / "preprocess.yaml"));
-  }
-  if (options.scaled_jpeg) extras.preprocess += "\njpeg: scaled\n";
+  HYPS_TRY(extras.labels, bundle::text_if_present(folder / "labels.txt"));
   return stage;
 }
 
 Result<bundle::Pipeline> read_pipeline(const std::filesystem::path& folder,
-                                       const protocol::ModelOptions& options) {
-  bundle::Pipeline pipeline{options.windows, {}};
-  HYPS_CHECK(add_stages(folder, options, {}, pipeline));
+                                       const protocol::ModelSpec& spec) {
+  bundle::Pipeline pipeline{spec.windows, {}};
+  HYPS_CHECK(add_stages(folder, spec, {}, pipeline));
   return pipeline;
 }
 

@@ -3,15 +3,15 @@
 
 #include <filesystem>
 
-#include "common/cluster/protocol/model_options.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
 #include "common/plan/bundle/pipeline.hpp"
 
 namespace hyps::manager {
 
 Result<bundle::Stage> read_stage(const std::filesystem::path& folder,
-                                 const protocol::ModelOptions& options);
+                                 const protocol::ModelSpec& spec);
 // Also reads its second models, whose files it moves into folders of their own.
 Result<bundle::Pipeline> read_pipeline(const std::filesystem::path& folder,
-                                       const protocol::ModelOptions& options);
+                                       const protocol::ModelSpec& spec);
 
 }  // namespace hyps::manager

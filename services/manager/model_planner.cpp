@@ -41,8 +41,8 @@ std::string describe(const std::vector<Device>& devices) {
 }
 
 bool may_be_replanned(const HubView& hub, const ModelRecord& model) {
-  return !hub.has_successor(model.name) && !model.routes.empty() && !model.options.has_regions() &&
-         (model.wanted_plan_json.empty() || model.options.has_constraints());
+  return !hub.has_successor(model.name) && !model.routes.empty() && !model.spec.has_regions() &&
+         (model.spec.plan_json.empty() || model.spec.has_constraints());
 }
 
 }  // namespace
@@ -62,8 +62,8 @@ const ModelRecord* ModelPlanner::record_for(Reason reason) const {
 }
 
 ModelPlanner::Source ModelPlanner::source_of(const ModelRecord& model) const {
-  if (c_.hub.is_damaged(model.plan)) return {model.files, model.plan_json, {}, {}};
-  return {model.files, model.wanted_plan_json, model.wanted_replication, model.wanted_objective};
+  if (c_.hub.is_damaged(model.plan)) return {model.files, model.plan_json};
+  return {model.files, model.spec.plan_json};
 }
 
 std::string ModelPlanner::describe_workers() const { return describe(c_.hub.devices_with(name_)); }
@@ -194,13 +194,12 @@ void ModelPlanner::prepare(Reason reason, WorkNumber work) {
                      .model = name_,
                      .files = model.files,
                      .wanted_plan_json = source.plan_json,
-                     .wanted_replication = source.replication,
                      .wanted_objective = c_.objective_of(model),
                      .devices = trusted(devices),
                      .repairs = reason == Reason::repair,
                      .running = {},
                      .were = {},
-                     .options = model.options,
+                     .spec = model.spec,
                      .deployment = c_.deployment_of(model)};
   std::erase_if(order.files, is_reference);
   if (reason != Reason::deployment) order.were = model.bundles;
@@ -211,7 +210,6 @@ void ModelPlanner::prepare(Reason reason, WorkNumber work) {
   if (reason == Reason::stall) stall_.tried = describe(devices);
   if (replaces_plan(reason)) {
     order.wanted_plan_json.clear();
-    order.wanted_replication = model.wanted_replication;
     order.running = {model.plan_json, model.routes};
     c_.log(Log::Level::info, "model.reconsidered",
            {{"model", name_.text}, {"reason", name_of(reason)}});

@@ -40,8 +40,6 @@ class ModelPlanner {
   struct Source {
     std::vector<protocol::FileRef> files;
     std::string plan_json;
-    std::string replication;
-    std::string objective;
     bool operator==(const Source&) const = default;
   };
   struct Sends {

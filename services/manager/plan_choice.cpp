@@ -16,6 +16,7 @@
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/replicas.hpp"
+#include "common/plan/planning/wanted_replication.hpp"
 #include "common/plan/profile/node_times.hpp"
 #include "common/vision/image/placement.hpp"
 #include "services/manager/routes.hpp"
@@ -55,27 +56,23 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
     if (!plan) return failure(plan.error());
     return std::move(*plan);
   }
-  partition::Replication replication;
-  if (!order.wanted_replication.empty()) {
-    auto wanted = partition::replication_from_json(order.wanted_replication);
-    if (!wanted) return failure(wanted.error());
-    replication = order.deployment.asks_all_replicas ? wanted->asking_all() : *wanted;
-  }
+  const auto replication = planning::wanted_replication(order.spec);
+  if (!replication) return failure(replication.error());
   const auto objective = partition::objective_named(
       order.wanted_objective.empty() ? "latency" : order.wanted_objective);
   if (!objective) return failure(objective.error());
-  const protocol::ModelOptions& options = order.options;
-  auto wishes = planning::parse_wishes(options.pins, options.forbidden, options.tiers);
+  const protocol::ModelSpec& spec = order.spec;
+  auto wishes = planning::parse_wishes(spec.pin, spec.forbid, spec.tiers);
   if (!wishes) return failure(wishes.error());
-  wishes->replication = replication;
-  const std::string strategy = options.strategy.empty() ? "auto" : options.strategy;
+  wishes->replication = *replication;
+  const std::string& strategy = spec.strategy;
   if (std::ranges::count(planning::strategy_names(), strategy) == 0) {
     return failure(invalid("unknown strategy '" + strategy + "'"));
   }
   auto plan = planning::plan_for(graph, order.model.text, devices, *objective,
                                  planning::strategy_named(strategy), *wishes);
   if (plan) {
-    partition::replicate(*plan, replication);
+    partition::replicate(*plan, *replication);
     return std::move(*plan);
   }
   const Status possible = plan_without_limits(graph, order.model.text);

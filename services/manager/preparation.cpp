@@ -93,7 +93,7 @@ Preparation::~Preparation() {
   // A split model is planned again when a stream begins, and the hub is then too busy to send it.
   constexpr std::size_t kUncutBundles = 3;
   const auto& bundles = prepared_.bundles.empty() ? order_.were : prepared_.bundles;
-  if (bundles.size() > kUncutBundles && !order_.options.has_regions()) {
+  if (bundles.size() > kUncutBundles && !order_.spec.has_regions()) {
     empty_except(folder_, {"files"});
   } else {
     empty(folder_);
@@ -264,8 +264,8 @@ void Preparation::run_builder() {
   try {
     const BuildResult result =
         build_({order_.model, folder_ / "model", folder_ / "bundles", order_.wanted_plan_json,
-                order_.wanted_replication, order_.wanted_objective, order_.devices, order_.repairs,
-                order_.running, order_.were, profiles_, order_.options, order_.deployment},
+                order_.wanted_objective, order_.devices, order_.repairs, order_.running, profiles_,
+                order_.spec, order_.deployment},
                cancelled_);
     if (const auto* built = std::get_if<Built>(&result)) {
       const Status added = add_bundles(*built, folder_ / "bundles", done);

@@ -162,6 +162,12 @@ void add_inputs(Corpus corpus) {
   add_archives(std::move(corpus));
 }
 
+void add_specs(Corpus corpus) {
+  corpus.add(R"({"keep": "newest", "replicas": 3, "then": ["b:car"], "fast": true, "stride": 32})");
+  corpus.add(R"({"shapes": {"x": [1, 3]}, "constants": {"y": "input-1.npy"}})");
+  corpus.add("detector: yolov8\n# hyps: validate outputs\n# hyps: probability by softmax\n");
+}
+
 void add_preprocessing(Corpus corpus) {
   corpus.add(image::to_yaml({}));
   corpus.add("resize: stretch\nsize: 0\nchannels: gray\nmean: 0.5\nscale: 1/127.5\n");
@@ -249,6 +255,7 @@ void write_all(const fs::path& root) {
   add_networks({root, "network"});
   add_operators({root, "network"});
   add_inputs({root, "input"});
+  add_specs({root, "spec"});
   add_preprocessing({root, "preprocess"});
   add_detectors({root, "detector"});
   add_archives({root, "npz"});

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """Tests output layouts, advice in errors and settings files. Usage: layouts.py BIN [TEST...]"""
+import json
 import re
 import subprocess
 import unittest
@@ -121,15 +122,13 @@ class Families(Base):
         self.write("m.labels.txt", "background\na\nb\nc")
         self.says("4 names for 3 classes")
 
-    def test_finished_columns_that_0_3_0_refuses(self):
+    def test_finished_columns_in_any_outputs(self):
         row = CORNERS + [0.75, 2]
         parts = {"boxes": [CORNERS], "scores": [0.75], "labels": [2]}
-        for outputs, release in ([[row]], "0.3.0"), ([[[row]]], "0.4.0"), (parts, "0.4.0"):
+        for outputs in [[row]], [[[row]]], parts:
             self.model(outputs)
             self.write("m.yaml", "detector: finished\ncolumns: [box, score, class]")
             self.finds(UNNAMED)
-            self.assertIn("needs hyps " + release,
-                          (self.home / "parts/report/detector.yaml").read_text())
 
     def test_distances_per_stride(self):
         outputs = {f"{name}{cells}": np.zeros((1, cells, width))
@@ -194,7 +193,6 @@ activation: sigmoid
 background: last
 """)
         self.finds(UNNAMED)
-        self.assertIn("needs hyps 0.4.0", (self.home / "parts/report/detector.yaml").read_text())
 
     def test_box_was_ignored_in_stored_settings(self):
         self.model(columns(84, CORNERS + SCORES))
@@ -202,6 +200,7 @@ background: last
         self.finds(UNNAMED)
         self.model(columns(84, CENTRED + SCORES))
         self.hyps.call("partition", "m.onnx", "-o", "parts")
+        (self.home / "parts/report/model.json").unlink()
         self.write("parts/report/reader.yaml", "detector: yolov8\nbox: corners\nunit: pixels\n")
         self.assertEqual(self.hyps.json("run", "parts", "--input", "in.png")["detections"],
                          [UNNAMED])
@@ -289,8 +288,10 @@ class Advice(Base):
         self.set_slack(1000)  # The first run has YOLOv3's padding.
         self.hyps.call("partition", "m.onnx", "-o", "parts")
         self.hyps.call("run", "parts", "--input", "in.png", code=4)
-        stored = self.home / "parts/report/detector.yaml"
-        stored.write_text(stored.read_text().replace("# hyps: validate layout\n", ""))
+        stored = self.home / "parts/report/model.json"
+        reading = json.loads(stored.read_text())["reading"]
+        stored.unlink()
+        self.write("parts/report/detector.yaml", reading + "# hyps: validate outputs\n")
         self.hyps.call("run", "parts", "--input", "in.png")  # As release 0.3.0 deployed it.
         self.follow("activation", "detector: yolov5_grids")
         self.finds(UNNAMED)

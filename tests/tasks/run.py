@@ -237,6 +237,7 @@ class Tasks(ModelTest):
         self.model(columns(84, CENTRED + [0, 0, 66]), task="detect")
         self.hyps.call("partition", "m.onnx", "-o", "parts")
         self.hyps.call("run", "parts", "--input", "in.png", code=4)
+        (self.home / "parts/report/model.json").unlink()
         self.write("parts/report/detector.yaml",
                    "detector: yolov8\nscore: 0.3\niou: 0.45\nbox: centre\nunit: pixels\n")
         self.write("parts/report/labels.txt", "0 a\n1 b\n2 c\n")

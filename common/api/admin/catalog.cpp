@@ -1,5 +1,6 @@
 #include "common/api/admin/catalog.hpp"
 
+#include "common/cluster/protocol/model_spec.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/plan.hpp"
@@ -10,7 +11,7 @@ namespace {
 
 constexpr Milliseconds kQueryTimeout{3000};
 
-// `hyps deploy` generates the file, with one setting per line.
+// `hyps deploy` generates the text, with one setting per line.
 std::string setting_in(const std::string& yaml, const std::string& key) {
   const std::size_t line = ("\n" + yaml).find("\n" + key + ": ");
   if (line == std::string::npos) return {};
@@ -23,16 +24,9 @@ std::vector<cnn::Value> whole_tensors(std::vector<cnn::Value> values) {
   return partition::joined_bands(values);
 }
 
-Result<std::string> download_settings(client::Client& client,
-                                      const std::vector<reply::File>& files) {
-  HYPS_TRY(std::string yaml, download(client, files, "reading.yaml"));
-  if (!yaml.empty()) return yaml;
-  return download(client, files, "preprocess.yaml");
-}
-
-// The files include the settings for windows, and the second models' own files.
-std::string deployment_of(const reply::ModelDetails& reply) {
-  return digest_of(dump(reply.files)).hex();
+Result<std::string> reading_of(const reply::ModelDetails& reply) {
+  HYPS_TRY(protocol::ModelSpec spec, protocol::decode_spec(dump(reply.spec)));
+  return std::move(spec.reading);
 }
 
 Status read_tensors(client::Client& client, const reply::ModelDetails& reply,
@@ -56,13 +50,13 @@ Status read_tensors(client::Client& client, const reply::ModelDetails& reply,
 Result<DeployedModel> read_model(client::Client& client, const reply::ModelDetails& reply) {
   DeployedModel model;
   model.name = reply.name;
-  model.deployment = deployment_of(reply);
+  model.deployment = reply.revision;
   model.has_regions = !reply.windows.empty() || !reply.then.empty();
   if (!model.has_regions) HYPS_CHECK(read_tensors(client, reply, model));
   const auto& files = reply.files;
   HYPS_TRY(const std::string labels, download(client, files, "labels.txt"));
   model.labels = answer::parse_labels(labels);
-  HYPS_TRY(const std::string yaml, download_settings(client, files));
+  HYPS_TRY(const std::string yaml, reading_of(reply));
   model.layout = setting_in(yaml, "detector");
   model.letterboxes = !model.has_regions && !reply.fast &&
                       setting_in(yaml, "resize") == "letterbox" &&
@@ -103,7 +97,7 @@ Result<std::string> download(client::Client& client, const std::vector<reply::Fi
 
 Result<bool> is_detector(client::Client& client, const std::string& name) {
   HYPS_TRY(const auto model, reply::ask<reply::ModelDetails>(client, name));
-  HYPS_TRY(const std::string yaml, download_settings(client, model.files));
+  HYPS_TRY(const std::string yaml, reading_of(model));
   return !setting_in(yaml, "detector").empty();
 }
 
@@ -111,8 +105,7 @@ Result<Catalog::Entry> Catalog::fetch(const std::string& name, Entry old) {
   HYPS_TRY(const auto reply, reply::ask<reply::ModelDetails>(client_, name, kQueryTimeout));
   try {
     Entry entry{reply.revision, nullptr, {}, runtime::now().steady};
-    if (old.model && old.model->deployment == deployment_of(reply))
-      entry.model = std::move(old.model);
+    if (old.model && old.model->deployment == reply.revision) entry.model = std::move(old.model);
     if (!entry.model && !reply.plan_json.is_null()) {
       HYPS_TRY(DeployedModel model, read_model(client_, reply));
       entry.model = std::make_shared<DeployedModel>(std::move(model));

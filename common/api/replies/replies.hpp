@@ -123,8 +123,7 @@ struct StepTime {
 struct Requested {
   std::string objective{}, strategy{}, pin{}, forbid{}, tiers{};
   Json replication{};
-  bool own_plan = false;
-  std::optional<bool> all_replicas{};  // A hub before 0.7.0 omits it, and always asks all.
+  bool own_plan = false, all_replicas = false;
   HYPS_KEYS(objective, strategy, pin, forbid, tiers, replication, own_plan, all_replicas)
 };
 
@@ -135,9 +134,12 @@ struct ModelDetails : Model {
   std::int64_t image_bytes = 0;
   std::vector<FeatureMap> feature_maps{};
   std::vector<StepTime> step_times{};
-  std::optional<Requested> requested{};  // A hub before 0.6.0 does not say.
+  Requested requested{};
+  Json spec{};       // The model.json of the revision that serves.
+  Json next_spec{};  // That of a revision that is about to replace it.
+  Json origin{};     // The ModelOrigin of the later one. Only operators get it.
   HYPS_MORE_KEYS(Model, plan_json, files, ingest_files, image_bytes, feature_maps, step_times,
-                 kIfSet, requested)
+                 requested, spec, kIfSet, next_spec, origin)
 };
 
 // A partition on one worker, or on none.

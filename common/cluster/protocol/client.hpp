@@ -7,7 +7,6 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/ids.hpp"
-#include "common/cluster/protocol/model_options.hpp"
 #include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::protocol {
@@ -17,16 +16,13 @@ namespace hyps::protocol {
 struct Deploy {
   std::uint64_t request = 0;
   ModelName model;
-  std::vector<FileRef> files;  // "model.onnx", external weights, "labels.txt", "preprocess.yaml"
-  std::string plan_json;       // a plan made by hand; empty: the manager plans
-  std::string replication =
-      {};                      // JSON (common/plan/partition), for the manager's plan; empty: none
-  std::string objective = {};  // of the manager's plan (partition::Objective); empty: latency
-  ModelOptions options = {};
+  std::vector<FileRef> files;
+  std::string spec;         // The content of the file model.json, or empty if there is none.
+  std::string origin = {};  // A ModelOrigin as JSON, which the hub only keeps.
   bool operator==(const Deploy&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(request, model, files, plan_json, replication, objective, options);
+    a(request, model, files, spec, origin);
   }
 };
 

@@ -11,10 +11,12 @@
 #include <stdexcept>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "common/base/blob.hpp"
 #include "common/base/digest.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
 
 namespace hyps::protocol::frame {
 
@@ -145,6 +147,18 @@ inline void CEREAL_SAVE_FUNCTION_NAME(FrameWriter& archive, const Digest& digest
 }
 inline void CEREAL_LOAD_FUNCTION_NAME(FrameReader& archive, Digest& digest) {
   archive(digest.high, digest.low);
+}
+
+inline void CEREAL_SAVE_FUNCTION_NAME(FrameWriter& archive, const ModelSpec& spec) {
+  archive(encode_spec(spec));
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(FrameReader& archive, ModelSpec& spec) {
+  const Blob text = archive.take(archive.length());
+  auto decoded = decode_spec(text.text());
+  if (!decoded) throw Malformed(decoded.error().message);
+  if (encode_spec(*decoded) != text.text())
+    throw Malformed("the settings are not in canonical form");
+  spec = std::move(*decoded);
 }
 
 template <typename T>

@@ -1,19 +1,27 @@
-// The files of a model with windows or second models (services/manager/README.md).
+// The files of a deployed model (services/manager/README.md).
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/digest.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
+#include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::protocol {
 
-// The model's options as JSON. They are among its files so that they pass to the models that use
-// it.
-inline constexpr const char* kRegionsFile = "regions.json";
+// The entry for a model.json with this content.
+inline FileRef spec_file(std::string_view text) {
+  return {kSpecFile, text.size(), digest_of(text)};
+}
 
-// A model that was deployed with --weights half has this file.
-inline constexpr const char* kHalfWeightsFile = "half-weights";
-
-// A model that was deployed with --fast has this file (common/plan/bundle/README.md).
-inline constexpr const char* kFastFile = "fast.json";
+// A model's revision covers its settings, its weights, its other data and its second models.
+inline Digest revision_of(const std::vector<FileRef>& files) {
+  std::string text;
+  for (const FileRef& file : files) text += file.name + file.digest.hex();
+  return digest_of(text);
+}
 
 // The hub adds the files of each second model under this prefix.
 inline std::string linked_prefix(std::size_t index) {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/base/ids.hpp"
-#include "common/cluster/protocol/model_options.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
 #include "common/cluster/protocol/refs.hpp"
 #include "common/cluster/protocol/states.hpp"
 #include "common/cluster/protocol/worker.hpp"
@@ -38,22 +38,22 @@ struct BundleRef {
 struct ModelRecord {
   ModelName name;
   std::vector<FileRef> files;
-  std::string wanted_plan_json;  // from Deploy, as the next: empty: the manager plans
-  std::string wanted_replication;
-  std::string wanted_objective;
+  ModelSpec spec = {};  // It is a copy of the file model.json.
   ModelState state = ModelState::none;
-  std::string problem;  // why it waits or failed; what is missing
-  PlanId plan;          // empty until there is one
-  std::string plan_json;
-  std::vector<BundleRef> bundles;
-  std::vector<Route> routes;
-  ModelOptions options = {};
+  std::string problem = {};  // why it waits or failed; what is missing
+  PlanId plan = {};          // empty until there is one
+  std::string plan_json = {};
+  std::vector<BundleRef> bundles = {};
+  std::vector<Route> routes = {};
   ModelWait waits_for = ModelWait::nothing;
+  // The frame omits these two, because only the hub needs them.
+  std::string origin = {};           // As in Deploy.
+  std::string former_revision = {};  // A converted model keeps it, because saved results name it.
   bool operator==(const ModelRecord&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(name, files, wanted_plan_json, wanted_replication, wanted_objective, ByName(state), problem,
-      plan, plan_json, bundles, routes, options, ByName(waits_for));
+    a(name, files, spec, ByName(state), problem, plan, plan_json, bundles, routes,
+      ByName(waits_for));
   }
 };
 

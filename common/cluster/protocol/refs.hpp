@@ -50,7 +50,7 @@ Digest digest_of_inputs(const std::vector<TensorRef>& inputs);
 
 // A named file by content: part of a model or of a partition's bundle.
 struct FileRef {
-  std::string name;  // "model.onnx", "weights.bin", "labels.txt", "preprocess.yaml"
+  std::string name;  // "model.onnx", "weights.bin", "labels.txt", "model.json"
   std::uint64_t bytes = 0;
   Digest digest;
   bool operator==(const FileRef&) const = default;

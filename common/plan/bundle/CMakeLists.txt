@@ -1,1 +1,1 @@
-hyps_component(bundle USES base cnn partition onnx image answer regions LINKS nlohmann_json::nlohmann_json fmt::fmt)
+hyps_component(bundle USES base cnn protocol partition onnx image answer regions LINKS nlohmann_json::nlohmann_json fmt::fmt)

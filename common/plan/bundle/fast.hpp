@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "common/cluster/protocol/model_spec.hpp"
 #include "common/model/cnn/graph.hpp"
 
 namespace hyps::bundle {
@@ -13,9 +14,10 @@ struct Fast {
   std::optional<cnn::Graph> int8 = {};  // The network, quantised and tested by the client.
 };
 
-Status write_fast(const Fast& fast, const std::filesystem::path& folder);
-// It is empty if the folder has no such files. `network` is the model in float.
+// Writes the quantised network, if there is one, and enters the rest into `spec`.
+Status write_fast(const Fast& fast, const std::filesystem::path& folder, protocol::ModelSpec& spec);
+// The result is empty without `spec.fast`. `network` is the model in float.
 Result<std::optional<Fast>> read_fast(const std::filesystem::path& folder,
-                                      const cnn::Graph& network);
+                                      const protocol::ModelSpec& spec, const cnn::Graph& network);
 
 }  // namespace hyps::bundle

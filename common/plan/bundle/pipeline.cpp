@@ -9,6 +9,7 @@
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
 #include "common/model/onnx/onnx.hpp"
+#include "common/plan/bundle/manifest.hpp"
 #include "common/plan/bundle/step.hpp"
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/partition/regions.hpp"
@@ -31,11 +32,6 @@ Result<partition::Plan> uncut_plan(const cnn::Graph& graph) {
   return invalid("the network cannot run as one partition");
 }
 
-Result<image::Preprocess> preprocess_of(const Stage& stage) {
-  return image::parse_preprocess(stage.extras.preprocess,
-                                 image::usual_preprocess(stage.graph.inputs));
-}
-
 std::vector<std::string> path_of(const regions::Crops& crops) {
   std::vector<std::string> path = crops.parents;
   if (!crops.model.empty()) path.push_back(crops.model);
@@ -44,7 +40,7 @@ std::vector<std::string> path_of(const regions::Crops& crops) {
 
 Status check_takes_images(const Stage& stage) {
   const auto& inputs = stage.graph.inputs;
-  HYPS_TRY(const image::Preprocess settings, preprocess_of(stage));
+  HYPS_TRY(const image::Preprocess settings, preprocess_of(stage.graph, stage.extras));
   if (inputs.size() == 1 && inputs[0].shape.size() == 4 &&
       settings.resize != image::Preprocess::Resize::none) {
     return {};
@@ -115,7 +111,7 @@ Digest pipeline_digest(const Pipeline& pipeline) {
   for (const auto& [graph, extras, crops] : pipeline.stages) {
     text += fmt::format("\n{} {} {} {} {} {} {}", partition::digest_of(graph).hex(),
                         static_cast<int>(graph.precision), digest_of(extras.labels).hex(),
-                        digest_of(extras.preprocess).hex(), fmt::join(path_of(crops), "/"),
+                        digest_of(extras.spec.reading).hex(), fmt::join(path_of(crops), "/"),
                         fmt::join(crops.labels, ","), crops.limit);
     if (extras.fast) text += " fast";
   }
@@ -136,12 +132,14 @@ Result<Manifest> begin_bundle(const partition::Plan& plan, const partition::Part
 }
 
 // All models see the image as the first one does, because they share its coordinates.
-Status write_network(const Stage& stage, bool upright, Manifest& manifest,
+Status write_network(const Stage& stage, bool upright, Role role, Manifest& manifest,
                      const std::filesystem::path& dir) {
-  HYPS_TRY(image::Preprocess settings, preprocess_of(stage));
+  HYPS_TRY(image::Preprocess settings, preprocess_of(stage.graph, stage.extras));
+  HYPS_TRY(const answer::Reader reader, reader_of(stage.graph, stage.extras));
   settings.upright = upright;
-  HYPS_CHECK(write_file(dir / "preprocess.yaml", image::to_yaml(settings)));
-  HYPS_CHECK(write_report(stage.graph, stage.extras, dir));
+  Extras extras = stage.extras;
+  extras.spec.reading = image::to_yaml(settings) + answer::to_yaml(reader);
+  HYPS_CHECK(write_settings(stage.graph, extras, role, dir));
   HYPS_TRY(const partition::Plan uncut, uncut_plan(stage.graph));
   HYPS_TRY(const cnn::Graph network, partition::extract(stage.graph, uncut, uncut.partitions[1]));
   manifest.precision = partition::precision_of(stage.graph, uncut.partitions[1]);
@@ -175,14 +173,14 @@ Result<Step> step_before(const Pipeline& pipeline, std::size_t index,
 
 }  // namespace
 
-std::vector<regions::Crops> crops_of(const protocol::ModelOptions& options) {
+std::vector<regions::Crops> crops_of(const std::vector<std::string>& then, int max_crops) {
   std::vector<regions::Crops> crops;
-  for (const std::string& text : options.then) {
+  for (const std::string& text : then) {
     std::size_t colon = text.find(':');
     // The colon of hf:OWNER/NAME is part of the model, but a deployed model may be called hf.
     if (text.starts_with("hf:") && text.find('/') < text.find(':', colon + 1))
       colon = text.find(':', colon + 1);
-    crops.push_back({text.substr(0, colon), {}, {}, options.max_crops});
+    crops.push_back({text.substr(0, colon), {}, {}, max_crops});
     if (colon != std::string::npos) crops.back().labels = split(text.substr(colon + 1), ',');
   }
   return crops;
@@ -210,25 +208,24 @@ Result<partition::Plan> plan_pipeline(const Pipeline& pipeline, const std::strin
 
 Status write_pipeline(const Pipeline& pipeline, const partition::Plan& plan,
                       const std::filesystem::path& folder) {
-  HYPS_TRY(const image::Preprocess first_settings, preprocess_of(pipeline.stages.front()));
+  const Stage& first = pipeline.stages.front();
+  HYPS_TRY(const image::Preprocess first_settings, preprocess_of(first.graph, first.extras));
   for (std::size_t i = 0; i < plan.partitions.size(); ++i) {
     const partition::Partition& part = plan.partitions[i];
     const std::filesystem::path dir = folder / part.name.text;
     HYPS_TRY(Manifest manifest, begin_bundle(plan, part, dir));
     if (part.kind == partition::Kind::region) {
       const Stage& stage = pipeline.stages[i / 2];
-      HYPS_CHECK(write_network(stage, first_settings.upright, manifest, dir));
       // Replicas of the first model compute a second one exactly, so that they can be compared.
-      if (stage.extras.fast && part.replication.replicas == 1) {
-        HYPS_CHECK(write_fast(*stage.extras.fast, dir));
-      }
+      const Role role = part.replication.replicas == 1 ? Role::runs_fast : Role::reports;
+      HYPS_CHECK(write_network(stage, first_settings.upright, role, manifest, dir));
     } else {
       HYPS_TRY(Step step, step_before(pipeline, i / 2, first_settings));
       if (i > 0) step.max_regions = plan.partitions[i - 1].max_regions;
       HYPS_CHECK(write_step(step, dir / kStepFile));
       if (i > 0 && plan.partitions[i - 1].replication.votes()) {
         const Stage& joined = pipeline.stages[i / 2 - 1];
-        HYPS_CHECK(write_report(joined.graph, joined.extras, dir));
+        HYPS_CHECK(write_settings(joined.graph, joined.extras, Role::reports, dir));
       }
     }
     HYPS_CHECK(write_manifest(manifest, dir / "manifest.json"));

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "common/cluster/protocol/model_options.hpp"
 #include "common/plan/bundle/write.hpp"
 #include "common/vision/regions/regions.hpp"
 
@@ -23,7 +22,7 @@ struct Pipeline {
 };
 
 // Parses each MODEL[:LABEL,…] of `then`. The model may be a path.
-std::vector<regions::Crops> crops_of(const protocol::ModelOptions& options);
+std::vector<regions::Crops> crops_of(const std::vector<std::string>& then, int max_crops);
 
 // Errors: invalid, with the reason why the models do not fit together.
 Result<partition::Plan> plan_pipeline(const Pipeline& pipeline, const std::string& name,

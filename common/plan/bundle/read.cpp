@@ -2,19 +2,16 @@
 
 #include <utility>
 
-#include "common/base/file.hpp"
 #include "common/base/text.hpp"
 #include "common/model/onnx/onnx.hpp"
+#include "common/plan/bundle/spec_file.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/kind_names.hpp"
 #include "common/plan/partition/regions.hpp"
-#include "common/vision/answer/labels.hpp"
 
 namespace hyps::bundle {
 
 namespace {
-
-constexpr std::size_t kMaxTextBytes = 16U << 20U;  // labels, preprocessing
 
 Status same_values(const std::vector<cnn::Value>& said, const std::vector<cnn::Value>& found) {
   const auto differs = [](const cnn::Value& a, const cnn::Value& b) {
@@ -69,49 +66,32 @@ Result<cnn::Graph> read_reusing(const std::filesystem::path& file, const cnn::Gr
   return Error{ErrorKind::corrupt, "reuse.onnx and model.onnx disagree on inputs or outputs"};
 }
 
-Result<image::Preprocess> read_settings(const std::filesystem::path& dir) {
-  HYPS_TRY(const Blob yaml, read_file(dir / "preprocess.yaml", kMaxTextBytes));
-  return image::parse_preprocess(std::string(yaml.text()));
-}
-
-// Empty where there is no such file.
-Result<std::string> read_text(const std::filesystem::path& file) {
-  if (!std::filesystem::exists(file)) return std::string();
-  HYPS_TRY(const Blob text, read_file(file, kMaxTextBytes));
-  return std::string(text.text());
+Result<image::Preprocess> read_preprocess(const protocol::ModelSpec& spec) {
+  if (spec.reading.empty()) return Error{ErrorKind::corrupt, "it has no settings for images"};
+  return image::parse_preprocess(spec.reading);
 }
 
 Result<answer::Reader> read_reader(const std::filesystem::path& dir,
+                                   const protocol::ModelSpec& spec,
                                    const std::vector<cnn::Value>& outputs) {
-  answer::Reader reader;
-  HYPS_TRY(const std::string labels, read_text(dir / "labels.txt"));
-  reader.labels = answer::parse_labels(labels);
-  const char* name = "detector.yaml";
-  for (const char* newer : {"task.yaml", "reader.yaml"}) {
-    if (std::filesystem::exists(dir / newer)) name = newer;
-  }
-  HYPS_TRY(const std::string yaml, read_text(dir / name));
-  HYPS_TRY(answer::Said said, answer::parse_detector(yaml, outputs));
-  reader.detector = std::move(said.detector);
-  reader.task = said.task;
-  reader.pooling = said.pooling;
-  HYPS_TRY(const std::string function, read_text(dir / "probability.txt"));
-  reader.probability = answer::probability_named(function).value_or(answer::Probability::none);
-  return reader;
+  HYPS_TRY(const std::string labels, text_if_present(dir / "labels.txt"));
+  return parse_reader(spec, labels, outputs);
 }
 
 // A join has a reader if it gets a network's outputs. They follow the result so far and the list of
 // regions, and precede the placement.
-Result<Step> read_step_with_reader(const std::filesystem::path& dir, const Manifest& manifest) {
+Result<Step> read_step_with_reader(const std::filesystem::path& dir,
+                                   const protocol::ModelSpec& spec, const Manifest& manifest) {
   HYPS_TRY(Step step, read_step(dir / kStepFile));
   if (manifest.inputs.size() <= 3) return step;
   std::vector<cnn::Value> outputs(manifest.inputs.begin() + 2, manifest.inputs.end() - 1);
   for (cnn::Value& output : outputs) output.name = partition::network_output_name(output.name);
-  HYPS_TRY(step.reader, read_reader(dir, outputs));
+  HYPS_TRY(step.reader, read_reader(dir, spec, outputs));
   return step;
 }
 
-Status read_region(const std::filesystem::path& dir, bool keep_fp16, Bundle& bundle) {
+Status read_region(const std::filesystem::path& dir, const protocol::ModelSpec& spec,
+                   bool keep_fp16, Bundle& bundle) {
   const auto file = dir / "model.onnx";
   HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
   graph.precision = bundle.manifest.precision;
@@ -119,23 +99,24 @@ Status read_region(const std::filesystem::path& dir, bool keep_fp16, Bundle& bun
   if (graph.inputs.size() != 1 || (outputs != 1 && outputs != graph.outputs.size() + 1)) {
     return Error{ErrorKind::corrupt, "manifest.json and model.onnx disagree on inputs or outputs"};
   }
-  HYPS_TRY(bundle.reading, read_settings(dir));
-  HYPS_TRY(bundle.reader, read_reader(dir, graph.outputs));
-  HYPS_TRY(bundle.fast, read_fast(dir, graph));
+  HYPS_TRY(bundle.reading, read_preprocess(spec));
+  HYPS_TRY(bundle.reader, read_reader(dir, spec, graph.outputs));
+  HYPS_TRY(bundle.fast, read_fast(dir, spec, graph));
   bundle.content = std::move(graph);
   return {};
 }
 
-Status read_fast_network(const std::filesystem::path& dir, Bundle& bundle) {
+Status read_fast_network(const std::filesystem::path& dir, const protocol::ModelSpec& spec,
+                         Bundle& bundle) {
   const auto& graph = std::get<cnn::Graph>(bundle.content);
   if (std::filesystem::exists(dir / "rounded.txt")) {
-    HYPS_TRY(const std::string names, read_text(dir / "rounded.txt"));
+    HYPS_TRY(const std::string names, text_if_present(dir / "rounded.txt"));
     bundle.rounded = split(names, '\n');
   }
-  HYPS_TRY(bundle.fast, read_fast(dir, graph));
+  HYPS_TRY(bundle.fast, read_fast(dir, spec, graph));
   if (!bundle.fast) return {};
-  HYPS_TRY(bundle.reading, read_settings(dir));
-  HYPS_TRY(bundle.reader, read_reader(dir, graph.outputs));
+  HYPS_TRY(bundle.reading, read_preprocess(spec));
+  HYPS_TRY(bundle.reader, read_reader(dir, spec, graph.outputs));
   return {};
 }
 
@@ -146,25 +127,27 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
     return Error{ErrorKind::corrupt,
                  "its manifest says '" + bundle.manifest.kind + "', but expected '" + kind + "'"};
   }
+  HYPS_TRY(const protocol::ModelSpec spec, read_spec(dir));
   using partition::Kind;
   const std::optional<Kind> known = partition::kind_named(kind);
   if (std::filesystem::exists(dir / kStepFile)) {
-    HYPS_TRY(bundle.content, read_step_with_reader(dir, bundle.manifest));
+    HYPS_TRY(bundle.content, read_step_with_reader(dir, spec, bundle.manifest));
     if (bundle.manifest.outputs.size() != (known == Kind::report ? 1 : 2)) {
       return Error{ErrorKind::corrupt, "manifest.json and step.json disagree on outputs"};
     }
   } else if (known == Kind::region) {
-    HYPS_CHECK(read_region(dir, keep_fp16, bundle));
+    HYPS_CHECK(read_region(dir, spec, keep_fp16, bundle));
   } else if (known == Kind::ingest) {
-    HYPS_TRY(bundle.content, read_settings(dir));
+    HYPS_TRY(bundle.content, read_preprocess(spec));
   } else if (known == Kind::report) {
-    HYPS_TRY(bundle.content, read_reader(dir, partition::joined_bands(bundle.manifest.inputs)));
+    HYPS_TRY(bundle.content,
+             read_reader(dir, spec, partition::joined_bands(bundle.manifest.inputs)));
   } else if (known == Kind::vertical || known == Kind::horizontal || known == Kind::tile) {
     HYPS_TRY(bundle.content, read_graph(dir, bundle.manifest, keep_fp16));
     if (bundle.manifest.network_input) {
-      HYPS_TRY(bundle.reading, read_settings(dir));
+      HYPS_TRY(bundle.reading, read_preprocess(spec));
     }
-    HYPS_CHECK(read_fast_network(dir, bundle));
+    HYPS_CHECK(read_fast_network(dir, spec, bundle));
     if (const auto file = dir / "reuse.onnx"; std::filesystem::exists(file)) {
       HYPS_TRY(bundle.reusing, read_reusing(file, std::get<cnn::Graph>(bundle.content), keep_fp16));
     }

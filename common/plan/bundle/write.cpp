@@ -6,53 +6,51 @@
 #include "common/base/file.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/bundle/manifest.hpp"
+#include "common/plan/bundle/spec_file.hpp"
 #include "common/plan/partition/overlaps.hpp"
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/vision/answer/answer.hpp"
-#include "common/vision/answer/labels.hpp"
 #include "common/vision/image/image.hpp"
 
 namespace hyps::bundle {
 
 Result<answer::Reader> reader_of(const cnn::Graph& graph, const Extras& extras) {
-  auto said = answer::parse_detector(extras.preprocess, graph.outputs);
-  if (!said) return said.error().about("preprocess.yaml");
-  answer::Reader reader{answer::parse_labels(extras.labels), std::move(said->detector), said->task,
-                        said->pooling, said->probability.value_or(answer::Probability::none)};
+  HYPS_TRY(answer::Reader reader, parse_reader(extras.spec, extras.labels, graph.outputs));
   if (reader.detector || reader.task) HYPS_CHECK(answer::check(reader, graph.outputs));
   return reader;
 }
 
-Status write_report(const cnn::Graph& graph, const Extras& extras,
-                    const std::filesystem::path& dir) {
-  HYPS_TRY(const answer::Reader reader, reader_of(graph, extras));
-  // `hyps partition` may write into the folder of an earlier model.
-  std::error_code absent;
-  for (const char* name :
-       {"reader.yaml", "task.yaml", "detector.yaml", "labels.txt", "probability.txt"}) {
-    std::filesystem::remove(dir / name, absent);
+Result<image::Preprocess> preprocess_of(const cnn::Graph& graph, const Extras& extras) {
+  auto settings =
+      image::parse_preprocess(extras.spec.reading, image::usual_preprocess(graph.inputs));
+  if (!settings) return settings.error().about(protocol::kSpecFile);
+  return settings;
+}
+
+// The settings are checked here, so that bad ones are refused at deployment and not at the first
+// image. They are also completed, because a worker may not have the network that sets the defaults.
+Status write_settings(const cnn::Graph& graph, const Extras& extras, Role role,
+                      const std::filesystem::path& dir) {
+  HYPS_TRY(const image::Preprocess preprocess, preprocess_of(graph, extras));
+  protocol::ModelSpec spec{.reading = image::to_yaml(preprocess)};
+  if (role >= Role::reports) {
+    HYPS_TRY(const answer::Reader reader, reader_of(graph, extras));
+    spec.reading += answer::to_yaml(reader);
+    spec.validation = extras.spec.validation;
+    std::error_code absent;  // `hyps partition` may write into the folder of an earlier model.
+    std::filesystem::remove(dir / "labels.txt", absent);
+    // The hub stores no empty files.
+    if (!extras.labels.empty()) HYPS_CHECK(write_file(dir / "labels.txt", extras.labels));
   }
-  // Earlier workers ignore unknown keys in detector.yaml, but refuse an unknown layout.
-  if (!answer::is_known_to_0_3_0(reader)) {
-    HYPS_CHECK(write_file(dir / "detector.yaml", "detector: needs hyps 0.4.0 on this worker\n"));
-    HYPS_CHECK(write_file(dir / "reader.yaml", answer::to_yaml(reader)));
-  } else if (!answer::is_known_to_0_2_0(reader)) {
-    HYPS_CHECK(write_file(dir / "detector.yaml", "detector: needs hyps 0.3.0 on this worker\n"));
-    HYPS_CHECK(write_file(dir / "task.yaml", answer::to_yaml(reader)));
-  } else if (reader.detector) {
-    HYPS_CHECK(write_file(dir / "detector.yaml", answer::to_yaml(*reader.detector)));
-  }
-  if (reader.probability != answer::Probability::none)
-    HYPS_CHECK(write_file(dir / "probability.txt", answer::to_string(reader.probability)));
-  // The hub stores no empty files.
-  return extras.labels.empty() ? Status() : write_file(dir / "labels.txt", extras.labels);
+  if (role == Role::runs_fast && extras.fast) HYPS_CHECK(write_fast(*extras.fast, dir, spec));
+  return write_file(dir / protocol::kSpecFile, protocol::encode_spec(spec));
 }
 
 Status write_graph(const cnn::Graph& network, const Extras& extras,
                    const std::filesystem::path& dir) {
   return onnx::save(network, dir / "model.onnx", "weights.bin",
-                    extras.half_weights ? onnx::Precision::half : onnx::Precision::full,
+                    extras.spec.has_half_weights() ? onnx::Precision::half : onnx::Precision::full,
                     extras.separate_weights ? onnx::WeightFiles::separate : onnx::WeightFiles::one);
 }
 
@@ -60,15 +58,6 @@ namespace {
 
 using partition::Kind;
 using partition::Partition;
-
-// Settings are checked here, so that a bad file is refused at deployment and not at the first
-// image; and made complete, since the ingest partition's reader sees no model.
-Status write_ingest(const std::vector<cnn::Value>& inputs, const Extras& extras,
-                    const std::filesystem::path& dir) {
-  const auto settings = image::parse_preprocess(extras.preprocess, image::usual_preprocess(inputs));
-  if (!settings) return settings.error().about("preprocess.yaml");
-  return write_file(dir / "preprocess.yaml", image::to_yaml(*settings));
-}
 
 // The outputs that only later layers read, one per line. The text is never empty.
 std::string inner_maps_of(const cnn::Graph& graph, const Partition& part) {
@@ -86,9 +75,9 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
                      const Extras& extras, const std::filesystem::path& dir) {
   switch (part.kind) {
     case Kind::ingest:
-      return write_ingest(graph.inputs, extras, dir);
+      return write_settings(graph, extras, Role::reads_images, dir);
     case Kind::report:
-      return write_report(graph, extras, dir);
+      return write_settings(graph, extras, Role::reports, dir);
     case Kind::region:
     case Kind::join:
       return invalid("a plan with windows or crops needs the files of all its models");
@@ -97,19 +86,16 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
     case Kind::tile:
       break;
   }
-  if (partition::reads_picture(part)) HYPS_CHECK(write_ingest(graph.inputs, extras, dir));
+  if (partition::reads_picture(part))
+    HYPS_CHECK(write_settings(graph, extras, Role::reads_images, dir));
   HYPS_TRY(const cnn::Graph piece, partition::extract(graph, plan, part));
   // The tiles of a group recognise each other by their common weights.bin.
   HYPS_CHECK(write_graph(piece,
-                         {.labels = {},
-                          .preprocess = {},
-                          .half_weights = extras.half_weights,
+                         {.spec = {.weights = extras.spec.weights},
                           .separate_weights = extras.separate_weights && part.kind != Kind::tile},
                          dir));
   if (extras.fast && partition::is_fusable(plan) && part.replication.replicas == 1) {
-    HYPS_CHECK(write_ingest(graph.inputs, extras, dir));
-    HYPS_CHECK(write_report(graph, extras, dir));
-    HYPS_CHECK(write_fast(*extras.fast, dir));
+    HYPS_CHECK(write_settings(graph, extras, Role::runs_fast, dir));
   } else if (extras.fast && part.replication.replicas == 1) {
     HYPS_CHECK(write_file(dir / "rounded.txt", inner_maps_of(graph, part)));
   }
@@ -121,7 +107,7 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
   }
   HYPS_TRY(const cnn::Graph reusing, partition::extract_reusing(graph, plan, part));
   return onnx::save(reusing, dir / "reuse.onnx", "reuse.bin",
-                    extras.half_weights ? onnx::Precision::half : onnx::Precision::full);
+                    extras.spec.has_half_weights() ? onnx::Precision::half : onnx::Precision::full);
 }
 
 // Of whoever makes less of the picture than all that the network takes.
@@ -136,10 +122,8 @@ std::optional<cnn::Value> network_input_of(const cnn::Graph& graph, const Partit
 
 Result<bool> wants_picture(const cnn::Graph& graph, const Extras& extras) {
   HYPS_TRY(const answer::Reader reader, reader_of(graph, extras));
-  const auto settings =
-      image::parse_preprocess(extras.preprocess, image::usual_preprocess(graph.inputs));
-  if (!settings) return settings.error().about("preprocess.yaml");
-  return reader.detector || reader.task || !image::is_basic(*settings);
+  HYPS_TRY(const image::Preprocess settings, preprocess_of(graph, extras));
+  return reader.detector || reader.task || !image::is_basic(settings);
 }
 
 Status write(const cnn::Graph& graph, const partition::Plan& plan, const Partition& part,
@@ -150,18 +134,11 @@ Status write(const cnn::Graph& graph, const partition::Plan& plan, const Partiti
     return Error{ErrorKind::io, "cannot create " + dir.string() + ": " + error.message()};
   }
   HYPS_CHECK(write_content(graph, plan, part, extras, dir));
-  return write_manifest(manifest_of(graph, plan, part), dir / "manifest.json");
-}
-
-Manifest manifest_of(const cnn::Graph& graph, const partition::Plan& plan, const Partition& part) {
-  return {partition::to_string(part.kind),
-          part.name.text,
-          plan.id().text,
-          part.inputs,
-          partition::as_task(part, /*reuses=*/false).outputs,
-          part.memory_bytes(),
-          network_input_of(graph, part),
-          partition::precision_of(graph, part)};
+  return write_manifest(
+      {partition::to_string(part.kind), part.name.text, plan.id().text, part.inputs,
+       partition::as_task(part, /*reuses=*/false).outputs, part.memory_bytes(),
+       network_input_of(graph, part), partition::precision_of(graph, part)},
+      dir / "manifest.json");
 }
 
 }  // namespace hyps::bundle

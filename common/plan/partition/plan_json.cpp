@@ -352,13 +352,6 @@ std::string to_json(const Plan& plan) {
 
 std::string to_json(const Replication& replication) { return replication_json(replication).dump(); }
 
-Result<Replication> replication_from_json(const std::string& text) {
-  HYPS_TRY(const Json json, parse(text));
-  HYPS_TRY(const Replication replication, read_replication(json, "replication"));
-  HYPS_CHECK(check(replication));
-  return replication;
-}
-
 Result<Plan> plan_from_json(const std::string& text) {
   HYPS_TRY(const Json json, parse(text));
   Reader reader(json, "the plan");

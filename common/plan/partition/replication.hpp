@@ -16,7 +16,7 @@ struct Replication {
     first,     // all compute; the first result is forwarded and checked afterwards
     standby,   // one computes; the others have the weights loaded and take over at once
     // All compute, and the job goes on when a quorum agrees. That is what `majority` means to
-    // releases before 0.7.0, so JSON says `majority`, and the model has the option `all_replicas`.
+    // releases before 0.7.0, so JSON says `majority`, and the model has the setting `replica_mode`.
     all,
   };
   Mode mode = Mode::majority;
@@ -50,6 +50,5 @@ Status check(const Replication& replication);
 
 // {"mode": "majority", "replicas": 3, "quorum": 2}
 std::string to_json(const Replication& replication);
-Result<Replication> replication_from_json(const std::string& text);
 
 }  // namespace hyps::partition

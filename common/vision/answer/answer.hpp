@@ -22,11 +22,8 @@ struct Reader {
 };
 
 Task task_of(const Reader& reader, const std::vector<cnn::Value>& outputs);
-// Everything but the labels, as parse_detector() reads it.
+// Everything but the labels and the validation, as parse_detector() reads it.
 std::string to_yaml(const Reader& reader);
-// Whether a worker of release 0.2.0 gives the same results with these settings.
-bool is_known_to_0_2_0(const Reader& reader);
-bool is_known_to_0_3_0(const Reader& reader);
 
 // Errors: invalid, if names, classes wanted and outputs do not go together.
 Status check(const Reader& reader, const std::vector<cnn::Value>& outputs);

@@ -17,16 +17,6 @@ using image::wrong;
 
 constexpr std::size_t kMostAnchors = 64;
 constexpr const char* kNone = "none";
-// These are comments because managers of release 0.2.0 refuse keys that they do not know.
-constexpr const char* kValidates = "# hyps: validate outputs\n";
-constexpr const char* kValidatesFully = "# hyps: validate layout\n";
-
-// This is a comment for the same reason.
-std::string comment_for(Probability function) {
-  return function == Probability::none
-             ? ""
-             : fmt::format("# hyps: probability by {}\n", to_string(function));
-}
 
 // A share: more than nothing, at most all.
 Status read_share(const std::string& key, const YAML::Node& node, float& share) {
@@ -171,36 +161,12 @@ Result<Said> read(const YAML::Node& root, const std::vector<cnn::Value>& outputs
 
 Result<Said> parse_detector(const std::string& yaml, const std::vector<cnn::Value>& outputs,
                             const Implied& implied) {
-  auto said =
-      image::parse_yaml(yaml, [&](const YAML::Node& root) { return read(root, outputs, implied); });
-  for (const Probability function : {Probability::softmax, Probability::sigmoid}) {
-    if (said && !said->probability && yaml.find(comment_for(function)) != std::string::npos)
-      said->probability = function;
-  }
-  // The manager may append further keys.
-  if (said && said->detector) {
-    said->detector->validates = yaml.find(kValidates) != std::string::npos;
-    said->detector->validates_fully = yaml.find(kValidatesFully) != std::string::npos;
-  }
-  return said;
+  return image::parse_yaml(yaml,
+                           [&](const YAML::Node& root) { return read(root, outputs, implied); });
 }
 
 Result<std::optional<Task>> parse_task(const std::string& yaml) {
   return image::parse_yaml(yaml, read_task);
-}
-
-bool is_known_to_0_2_0(const Reader& reader) {
-  if (!reader.detector) return !reader.task;
-  const Detector& detector = *reader.detector;
-  return first_release_of(detector.family) == Release::v0_2 && detector.task == Task::detect &&
-         detector.layout.columns.empty() && !has_new_layout(detector);
-}
-
-bool is_known_to_0_3_0(const Reader& reader) {
-  if (!reader.detector) return reader.task != Task::embed && reader.task != Task::text;
-  const Detector& detector = *reader.detector;
-  return detector.iou_across_classes == 1 && detector.max_detections == Detector().max_detections &&
-         !has_new_layout(detector);
 }
 
 std::string to_yaml(const Reader& reader) {
@@ -208,8 +174,10 @@ std::string to_yaml(const Reader& reader) {
   if (reader.pooling != Pooling::usual)
     return fmt::format("task: embed\npooling: {}\n",
                        reader.pooling == Pooling::mean ? "mean" : "class");
-  return (reader.task ? fmt::format("task: {}\n", to_string(*reader.task)) : "") +
-         comment_for(reader.probability);
+  std::string text = reader.task ? fmt::format("task: {}\n", to_string(*reader.task)) : "";
+  if (reader.probability != Probability::none)
+    text += fmt::format("probability: {}\n", to_string(reader.probability));
+  return text;
 }
 
 std::string to_yaml(const Detector& detector) {
@@ -244,10 +212,7 @@ std::string to_yaml(const Detector& detector) {
     text +=
         fmt::format("keypoints: [{}, {}]\n", detector.keypoints.count, detector.keypoints.values);
   }
-  text += to_yaml(detector.layout);
-  if (detector.validates) text += kValidates;
-  if (detector.validates_fully) text += kValidatesFully;
-  return text;
+  return text + to_yaml(detector.layout);
 }
 
 }  // namespace hyps::answer

@@ -9,12 +9,11 @@
 #include <thread>
 
 #include "common/api/admin/default_detector.hpp"
-#include "common/base/file.hpp"
 #include "common/base/printable.hpp"
-#include "common/cluster/protocol/linked_files.hpp"
 #include "common/model/cnn/weight_scales.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/partition/kind_names.hpp"
+#include "common/plan/planning/wanted_replication.hpp"
 #include "services/cli/cluster/camera_frames.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/deployed.hpp"
@@ -24,7 +23,6 @@
 #include "services/cli/local/scratch_folder.hpp"
 #include "services/cli/models/networks.hpp"
 #include "services/cli/models/smoke_test.hpp"
-#include "services/cli/output/progress.hpp"
 
 namespace hyps::cli {
 
@@ -41,12 +39,6 @@ Result<ModelFiles> files_of_model(ModelFiles files) {
     files.model = file.string();
   }
   return files;
-}
-
-Result<DeployOptions> resolved(DeployOptions options) {
-  HYPS_TRY(options.replication, replication_of(options));
-  HYPS_TRY(options.files, files_of_model(options.files));
-  return options;
 }
 
 // Rounds fp16 weights into `scratch` instead of into memory, unless --known has to run the model.
@@ -86,16 +78,8 @@ Status check_with_pipeline(const DeployOptions& options, const Model& model) {
   return check_pipeline_options(options.pipeline, model);
 }
 
-Status add_pipeline_files(const protocol::ModelOptions& options,
-                          const std::filesystem::path& scratch, Files& files) {
-  const auto file = scratch / protocol::kRegionsFile;
-  HYPS_CHECK(write_file(file, protocol::encode_options(options)));
-  files.emplace_back(file, protocol::kRegionsFile);
-  return {};
-}
-
 Status add_fast_files(Client& client, const FastOptions& options, const Model& model,
-                      const std::filesystem::path& scratch, Files& files) {
+                      const std::filesystem::path& scratch, Deployment& deployment) {
   HYPS_TRY(const auto fast, make_fast(options, model, [&](const std::string& camera) {
              return record_camera(client, camera);
            }));
@@ -103,9 +87,9 @@ Status add_fast_files(Client& client, const FastOptions& options, const Model& m
   const std::filesystem::path folder = scratch / "fast";
   std::error_code error;  // Writing reports it.
   std::filesystem::create_directory(folder, error);
-  HYPS_CHECK(bundle::write_fast(*fast, folder));
+  HYPS_CHECK(bundle::write_fast(*fast, folder, deployment.spec));
   const std::set<std::filesystem::path> written(std::filesystem::directory_iterator(folder), {});
-  for (const auto& file : written) files.emplace_back(file, file.filename());
+  for (const auto& file : written) deployment.more_files.emplace_back(file, file.filename());
   return {};
 }
 
@@ -195,7 +179,7 @@ void print_advice(Client& client) {
 Result<std::string> check_options(const DeployOptions& options, const Model& model) {
   HYPS_CHECK(check_no_payload(model));
   HYPS_CHECK(check_fast(options.fast, model));
-  if (options.replication.replicas > 1 || !options.known.empty()) {
+  if (options.spec.replicas > 1 || !options.known.empty()) {
     if (options.fast.is_on) return cannot_be_verified("--fast");
     const std::string& precision = options.files.precision;
     if (precision != "fp32") return cannot_be_verified("--precision " + precision);
@@ -222,17 +206,15 @@ Result<std::string> check_options(const DeployOptions& options, const Model& mod
 }
 
 struct Prepared {
-  DeployOptions options;
   Model model;
-  std::string name, plan_json;
-  Files known;
+  Deployment deployment;
   std::unique_ptr<Client> client;
 };
 
 // Checks all that it can, and changes nothing in the cluster.
-Result<Prepared> prepare(const Cli& cli, const DeployOptions& given, const ScratchFolder& scratch) {
-  HYPS_TRY(const DeployOptions options, resolved(given));
-  const partition::Replication& replication = options.replication;
+Result<Prepared> prepare(const Cli& cli, DeployOptions options, const ScratchFolder& scratch) {
+  HYPS_TRY(const auto replication, planning::wanted_replication(options.spec));
+  HYPS_TRY(options.files, files_of_model(options.files));
   HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
   HYPS_TRY(const std::string name, check_options(options, model));
   const std::string& precision = options.files.precision;
@@ -245,22 +227,21 @@ Result<Prepared> prepare(const Cli& cli, const DeployOptions& given, const Scrat
     return partition::to_json(plan);
   };
   const bool for_cluster = options.cut.names_workers() && options.cut.workers == 0;
-  std::string plan_json;
+  Deployment deployment{name, spec_of(options, model)};
   if (options.cut.given() && !for_cluster) {
-    HYPS_TRY(plan_json, wanted_plan(options.cut));
+    HYPS_TRY(deployment.spec.plan_json, wanted_plan(options.cut));
   }
   HYPS_TRY(auto client, connect_client(cli, Milliseconds(5000)));
   model.separates_weights = gains_from_separate_weights(model.graph);
   if (for_cluster) {
     CutOptions cut = options.cut;
     HYPS_TRY(cut.devices, planning_devices(*client, name, model.graph));
-    HYPS_TRY(plan_json, wanted_plan(cut));
+    HYPS_TRY(deployment.spec.plan_json, wanted_plan(cut));
   }
   if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
   if (precision == "fp16" && !options.no_test) HYPS_CHECK(check_fp16_on_cluster(*client));
-  Files known;
-  HYPS_CHECK(add_known(model, options.known, scratch.path(), known));
-  return Prepared{options, std::move(model), name, plan_json, known, std::move(client)};
+  HYPS_CHECK(add_known(model, options.known, scratch.path(), deployment.more_files));
+  return Prepared{std::move(model), std::move(deployment), std::move(client)};
 }
 
 }  // namespace
@@ -279,9 +260,7 @@ Status remove_model(Client& client, const std::string& name, bool cancels_jobs) 
   if (has_jobs() && !cancels_jobs) {
     return Error{reply.error().kind, reply.error().message + ", or use --force"};
   }
-  if (!reply) return reply.error();
-  forget_deployment(client, name);
-  return {};
+  return reply ? Status() : reply.error();
 }
 
 Result<Model> check_deployment(const Cli& cli, const DeployOptions& given) {
@@ -293,46 +272,26 @@ Result<Model> check_deployment(const Cli& cli, const DeployOptions& given) {
   return std::move(prepared.model);
 }
 
-Result<int> deploy(const Cli& cli, const DeployOptions& given) {
+Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   const ScratchFolder scratch("hyps-deploy");
-  HYPS_TRY(const Prepared prepared, prepare(cli, given, scratch));
-  const auto& [options, model, name, plan_json, known, client] = prepared;
-  const partition::Replication& replication = options.replication;
+  HYPS_TRY(Prepared prepared, prepare(cli, options, scratch));
+  auto& [model, deployment, client] = prepared;
+  const std::string& name = deployment.name;
   const std::string& precision = options.files.precision;
-  const bool has_regions = options.pipeline.apply_to(model);
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
   warn_of_missing_labels(model);
-  fmt::print(stderr, "{}", replacement_notice(*client, name, given));
+  fmt::print(stderr, "{}", replacement_notice(*client, name, options));
   if (precision == "fp16" && !options.no_test) HYPS_CHECK(compare_fp16_on_cluster(*client, model));
   std::vector<std::string> second_models;
-  for (const regions::Crops& crops : bundle::crops_of(options.pipeline)) {
+  for (const regions::Crops& crops : options.pipeline.crops()) {
     second_models.push_back(crops.model);
-    if (replication.replicas == 1) warn_of_unused_replicas(*client, second_models.back());
+    if (options.spec.replicas == 1) warn_of_unused_replicas(*client, second_models.back());
   }
   if (model.reader.detector) keep_default_detector(*client, name, second_models);
-  HYPS_TRY(Files paths, files_of(model, scratch.path()));
-  paths.insert(paths.end(), known.begin(), known.end());
-  HYPS_CHECK(add_fast_files(*client, options.fast, model, scratch.path(), paths));
-  if (has_regions)
-    HYPS_CHECK(add_pipeline_files(model_options(options, model), scratch.path(), paths));
-  HYPS_TRY(const auto references, [&] {
-    Progress progress("uploading");
-    return prepared.client->upload(
-        paths, [&](std::uint64_t done, std::uint64_t total) { progress.show(done, total); });
-  }());
-  // A plan for throughput is uncut if the network fits a worker.
-  const char* usual_objective = options.fast.is_on && !has_regions ? "throughput" : "latency";
-  const protocol::Deploy order{
-      0,
-      ModelName(name),
-      references,
-      plan_json,
-      replication.replicas > 1 ? partition::to_json(replication) : std::string(),
-      options.cut.objective.empty() ? usual_objective : options.cut.objective,
-      model_options(options, model)};
-  HYPS_CHECK(client->request(order));
-  remember_deployment(*client, name, given, references);
+  HYPS_CHECK(add_fast_files(*client, options.fast, model, scratch.path(), deployment));
+  deployment.origin = origin_of(options, deployment.spec);
+  HYPS_CHECK(send_deployment(*client, model, deployment, scratch.path()));
   if (options.no_wait) {
     fmt::print("{} is deployed; `hyps get models` tells when it is ready{}\n", name,
                older_plan_note(*client, name));
@@ -350,7 +309,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   print_advice(*client);
   if (options.fast.is_on) {
     print_arithmetic(*client, name, ready.plan);
-  } else if (precision == "fp32" && replication.replicas == 1 && known.empty()) {
+  } else if (precision == "fp32" && options.spec.replicas == 1 && options.known.empty()) {
     suggest_fp16(*client, model);
   }
   return kOk;

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "common/plan/partition/replication.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/deployment.hpp"
 #include "services/cli/models/cut_options.hpp"
@@ -19,19 +19,15 @@ struct DeployOptions {
   CutOptions cut;
   FastOptions fast;
   std::string name;
-  partition::Replication replication{partition::Replication::Mode::majority, 1, 0};
-  std::string replica_mode = "majority";
+  protocol::ModelSpec spec;        // It holds the options that only this command has.
   std::vector<std::string> known;  // images
-  std::string keep = "all";
-  bool short_results = false;
-  std::string durability = "full";
   int timeout_s = kUntilKnown;
   bool no_wait = false;
   bool no_test = false;
 };
 
 // The file may also be a name from `hyps models`.
-Result<int> deploy(const Cli& cli, const DeployOptions& given);
+Result<int> deploy(const Cli& cli, const DeployOptions& options);
 // Takes the steps of deploy() that change nothing, except the calibration itself.
 Result<Model> check_deployment(const Cli& cli, const DeployOptions& given);
 Status remove_model(Client& client, const std::string& name, bool cancels_jobs);

@@ -2,16 +2,9 @@
 
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
-#include "common/cluster/protocol/linked_files.hpp"
 
 namespace hyps::cli {
 namespace {
-
-struct DeploymentRecord {
-  SettingTexts settings;
-  std::string fingerprint, revision;
-};
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DeploymentRecord, settings, fingerprint, revision)
 
 // Applies `change` to the existing file that a value such as FILE or NAME=FILE names.
 std::string with_file(const std::string& value, const auto& change) {
@@ -61,8 +54,10 @@ std::string fingerprint_of(const DeployOptions& options, const auto& digest) {
   return digest_of(text).hex();
 }
 
-void put_deployment(Client& client, const std::string& name, const std::string& record) {
-  (void)put_record(client, kDeploymentRecords + name, record);
+SettingTexts without_paths(DeployOptions options) {
+  SettingTable rows = settings_of(options);
+  std::erase_if(rows, [](const Setting& row) { return row.is(Setting::kPath); });
+  return texts_of(rows);
 }
 
 bool has_file(const reply::ModelDetails& model, const char* prefix) {
@@ -83,11 +78,12 @@ std::string reading_of_0_1_0(Model model) {
   }
   if (model.turns_unasked) model.preprocess.upright = false;
   model.preprocess.scales_jpeg = false;
-  return reading_of(model);
+  return spec_of(model).reading;
 }
 
 // Compares those files that are on this machine, and that were uploaded unchanged.
-bool has_other_files(const reply::ModelDetails& deployed, const DeployOptions& options) {
+bool has_other_files(const reply::ModelDetails& deployed, const std::string& reading,
+                     const DeployOptions& options) {
   const auto model = load_model(options.files);
   if (!model) return false;
   const auto lacks = [&](const std::string& digest) {
@@ -100,33 +96,7 @@ bool has_other_files(const reply::ModelDetails& deployed, const DeployOptions& o
   return (!is_converted && lacks(digest_of_file(options.files.model))) ||
          (std::filesystem::exists(model->labels_path) &&
           lacks(digest_of(model->labels_text).hex())) ||
-         (has_plain_yaml && lacks(digest_of(reading_of_0_1_0(*model)).hex()));
-}
-
-Deployed deployed_as(const reply::ModelDetails& model, const std::string& text) {
-  std::string digests;
-  for (const reply::File& file : model.files) {
-    if (!protocol::is_linked(file.name)) digests += file.name + file.digest;
-  }
-  Deployed deployed{{}, model};
-  DeployOptions& options = deployed.options;
-  const auto record = reply::read<DeploymentRecord>(parse_json_or_discard(text));
-  // Meanwhile, the record describes the successor, and the hub the model that still serves.
-  const bool is_replacing = !model.replaces.empty() && model.state != protocol::ModelState::failed;
-  // An earlier release may have replaced the model without a new record.
-  if (!record || (record->revision != digest_of(digests).hex() && !is_replacing)) {
-    options.files.model = model.name + ".onnx";
-    options.pipeline.windows = model.windows;
-    correct(options, model);
-    return deployed;
-  }
-  for (const Setting& row : settings_of(options)) {
-    if (record->settings.contains(row.key)) (void)set_values(row, record->settings.at(row.key));
-  }
-  const SettingTexts recorded = texts_of(settings_of(options));
-  if (!is_replacing) correct(options, model);
-  if (texts_of(settings_of(options)) == recorded) deployed.fingerprint = record->fingerprint;
-  return deployed;
+         (has_plain_yaml && reading != reading_of_0_1_0(*model));
 }
 
 }  // namespace
@@ -139,9 +109,10 @@ SettingTexts given_settings(const DeployOptions& options) {
 
 Result<bool> Deployed::matches(DeployOptions wanted, const std::set<std::string>& keys) const {
   const std::filesystem::path file = wanted.files.model;
+  const std::string& fingerprint = origin.fingerprint;
   if (fingerprint.empty()) {
-    if (has_other_files(model, wanted)) {
-      const bool has_plan = model.requested && model.requested->own_plan;
+    if (has_other_files(model, origin.former_reading, wanted)) {
+      const bool has_plan = !options.spec.plan_json.empty();
       if ((!has_plan || wanted.cut.given()) && (!has_file(model, "known") || !wanted.known.empty()))
         return false;
       return invalid(
@@ -157,48 +128,57 @@ Result<bool> Deployed::matches(DeployOptions wanted, const std::set<std::string>
     }
     if (file.stem() == model.name || file == model.name) wanted.files.model = options.files.model;
   } else if (std::filesystem::exists(file)) {
-    if (fingerprint_of(wanted, digest_of_file_or_folder) == fingerprint) return true;
+    if (fingerprint_of(wanted, digest_of_file_or_folder) == fingerprint)
+      return without_paths(wanted) == without_paths(options);
     if (fingerprint_of(wanted, digest_of_file) != fingerprint) return false;  // As in 0.5.0.
   }
   return given_settings(wanted) == given_settings(options);
 }
 
-Result<std::map<std::string, Deployed>> deployed_models(Client& client, const Records& records) {
+Result<Deployed> deployed_as(const reply::ModelDetails& model) {
+  HYPS_TRY(const protocol::ModelSpec spec,
+           protocol::decode_spec(dump(model.next_spec.is_null() ? model.spec : model.next_spec)));
+  const auto origin = reply::read<protocol::ModelOrigin>(model.origin);
+  Deployed deployed{options_of(spec), model, origin ? *origin : protocol::ModelOrigin()};
+  deployed.options.files.model = model.name + ".onnx";  // The arguments override this guess.
+  const SettingTexts& arguments = deployed.origin.arguments;
+  for (const Setting& row : settings_of(deployed.options)) {
+    if (arguments.contains(row.key)) (void)set_values(row, arguments.at(row.key));
+  }
+  return deployed;
+}
+
+Result<std::map<std::string, Deployed>> deployed_models(Client& client) {
   HYPS_TRY(const auto models, reply::list<reply::Model>(client));
   std::map<std::string, Deployed> deployed;
   for (const reply::Model& listed : models) {
     HYPS_TRY(const auto model, reply::ask<reply::ModelDetails>(client, listed.name));
-    const auto record = records.texts.find(kDeploymentRecords + model.name);
-    deployed[model.name] = deployed_as(model, record == records.texts.end() ? "" : record->second);
+    HYPS_TRY(deployed[model.name], deployed_as(model));
   }
   return deployed;
 }
 
 std::string replacement_notice(Client& client, const std::string& name,
                                const DeployOptions& options) {
-  const auto records = fetch_records(client);
-  if (!records || !records->texts.contains(kDeploymentRecords + name)) return {};
-  auto record = reply::read<DeploymentRecord>(
-      parse_json_or_discard(records->texts.at(kDeploymentRecords + name)));
-  if (!record || record->settings["file"].empty()) return {};
-  const std::string& before = record->settings["file"].front();
+  const auto model = reply::ask<reply::ModelDetails>(client, name);
+  const auto deployed = model ? deployed_as(*model) : model.error();
+  if (!deployed || deployed->origin.fingerprint.empty()) return {};
+  const std::string& before = deployed->options.files.model;
   if (Texts{before} == given_settings(options)["file"]) return {};
   return "this replaces the model " + name + ", which came from " + printable(before) +
          "; to keep both, give one of them another --name\n";
 }
 
-void remember_deployment(Client& client, const std::string& name, const DeployOptions& options,
-                         const std::vector<protocol::FileRef>& files) {
-  std::string digests;
-  for (const protocol::FileRef& file : files) digests += file.name + file.digest.hex();
-  const DeploymentRecord record{given_settings(options),
-                                fingerprint_of(options, digest_of_file_or_folder),
-                                digest_of(digests).hex()};
-  put_deployment(client, name, dump(record));
-}
-
-void forget_deployment(Client& client, const std::string& name) {
-  put_deployment(client, name, "");
+std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec) {
+  DeployOptions shown = options_of(spec);
+  const SettingTexts implied = texts_of(settings_of(shown));
+  const SettingTexts given = given_settings(options);
+  protocol::ModelOrigin origin{.fingerprint = fingerprint_of(options, digest_of_file_or_folder)};
+  for (const Setting& row : settings_of(options)) {
+    if (row.texts() != implied.at(row.key))
+      origin.arguments[row.key] = given.contains(row.key) ? given.at(row.key) : row.texts();
+  }
+  return dump(origin);
 }
 
 }  // namespace hyps::cli

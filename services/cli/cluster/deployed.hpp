@@ -1,22 +1,21 @@
-// What is deployed: the hub's report, completed by the record that `hyps deploy` leaves.
+// What is deployed: a model's settings and its origin, as the hub reports them.
 #pragma once
 
+#include "common/cluster/protocol/model_origin.hpp"
 #include "services/cli/cluster/model_settings.hpp"
 
 namespace hyps::cli {
 
-inline constexpr const char* kDeploymentRecords = "deployment/";
-
 struct Deployed {
   DeployOptions options;
   reply::ModelDetails model = {};
-  // It identifies the options and the files' contents, and is empty without a current record.
-  std::string fingerprint = {};
+  protocol::ModelOrigin origin = {};
 
   // `keys` are the options that were stated.
   [[nodiscard]] Result<bool> matches(DeployOptions wanted, const std::set<std::string>& keys) const;
 };
-Result<std::map<std::string, Deployed>> deployed_models(Client& client, const Records& records);
+Result<Deployed> deployed_as(const reply::ModelDetails& model);
+Result<std::map<std::string, Deployed>> deployed_models(Client& client);
 
 // The settings that differ from their defaults, with absolute paths.
 SettingTexts given_settings(const DeployOptions& options);
@@ -25,10 +24,7 @@ SettingTexts given_settings(const DeployOptions& options);
 std::string replacement_notice(Client& client, const std::string& name,
                                const DeployOptions& options);
 
-// Call these once the hub has stored or removed the model. A failure only makes an export less
-// exact.
-void remember_deployment(Client& client, const std::string& name, const DeployOptions& options,
-                         const std::vector<protocol::FileRef>& files);
-void forget_deployment(Client& client, const std::string& name);
+// Returns the ModelOrigin of a deployment with these options and settings, as JSON.
+std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec);
 
 }  // namespace hyps::cli

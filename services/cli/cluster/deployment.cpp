@@ -8,10 +8,10 @@
 #include "common/base/file.hpp"
 #include "common/cluster/protocol/client.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/model/cnn/npy.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "services/cli/cluster/loading.hpp"
 #include "services/cli/output/progress.hpp"
-#include "services/manager/given_inputs.hpp"
 
 namespace hyps::cli {
 
@@ -44,14 +44,22 @@ class Crowd {
   std::chrono::steady_clock::time_point since_ = std::chrono::steady_clock::now();
 };
 
+Status add_new_file(const std::filesystem::path& path, const std::string& content, Files& files) {
+  files.emplace_back(path, path.filename());
+  return write_file(path, content);
+}
+
 // The model as its file has it, with what it is told of its inputs.
-Result<Files> files_of_original(const Model& model, const std::filesystem::path& scratch) {
+Result<Files> files_of_original(const Model& model, const std::filesystem::path& scratch,
+                                protocol::ModelSpec& spec) {
   Files files{{model.file, "model.onnx"}};
   HYPS_TRY(const auto weights, onnx::external_files(model.file));
   for (const std::string& name : weights) files.emplace_back(model.file.parent_path() / name, name);
-  if (!model.given.empty()) {
-    HYPS_TRY(const auto names, manager::write_given_inputs(model.given, scratch));
-    for (const std::string& name : names) files.emplace_back(scratch / name, name);
+  spec.shapes = model.given.shapes;
+  for (const auto& [input, tensor] : model.given.constants) {
+    const std::string name = fmt::format("input-{}.npy", spec.constants.size() + 1);
+    spec.constants[input] = name;
+    HYPS_CHECK(add_new_file(scratch / name, cnn::to_npy(tensor), files));
   }
   return files;
 }
@@ -69,14 +77,11 @@ Result<Files> files_of_rewritten(const Model& model, const std::filesystem::path
   Files files{{file, "model.onnx"}};
   HYPS_TRY(const auto weights, onnx::external_files(file));
   for (const std::string& name : weights) files.emplace_back(scratch / name, name);
-  if (model.half_weights) {
-    HYPS_CHECK(write_file(scratch / protocol::kHalfWeightsFile, "half"));
-    files.emplace_back(scratch / protocol::kHalfWeightsFile, protocol::kHalfWeightsFile);
-  }
   return files;
 }
 
-Result<Files> files_of_network(const Model& model, const std::filesystem::path& scratch) {
+Result<Files> files_of_network(const Model& model, const std::filesystem::path& scratch,
+                               protocol::ModelSpec& spec) {
   if (model.half_weights || model.is_rewritten) return files_of_rewritten(model, scratch);
   if (model.separates_weights) {
     auto files = files_of_rewritten(model, scratch);
@@ -86,7 +91,7 @@ Result<Files> files_of_network(const Model& model, const std::filesystem::path& 
       if (entry.path().filename().string().starts_with("weights.")) std::filesystem::remove(entry);
     }
   }
-  return files_of_original(model, scratch);
+  return files_of_original(model, scratch, spec);
 }
 
 // Returns the model once the hub has routes for it.
@@ -121,24 +126,21 @@ Result<reply::ModelDetails> wait_until_routed(Client& client, const std::string&
 
 }  // namespace
 
-Result<Files> files_of(const Model& model, const std::filesystem::path& scratch) {
-  HYPS_TRY(Files files, files_of_network(model, scratch));
-  HYPS_CHECK(write_file(scratch / "preprocess.yaml", reading_of(model)));
-  files.emplace_back(scratch / "preprocess.yaml", "preprocess.yaml");
-  // The hub matches a plan to a deployment by its files, so they must differ if the bundles do.
-  if (model.graph.precision == cnn::Precision::fp16) {
-    HYPS_CHECK(write_file(scratch / "variant.txt", "fp16\n"));
-    files.emplace_back(scratch / "variant.txt", "variant.txt");
-  }
-  if (!model.guessed.empty()) {
-    HYPS_CHECK(write_file(scratch / kGuessesFile, guess_notice(model)));
-    files.emplace_back(scratch / kGuessesFile, kGuessesFile);
-  }
-  if (!model.labels_text.empty()) {
-    HYPS_CHECK(write_file(scratch / "labels.txt", model.labels_text));
-    files.emplace_back(scratch / "labels.txt", "labels.txt");
-  }
-  return files;
+Status send_deployment(Client& client, const Model& model, Deployment deployment,
+                       const std::filesystem::path& scratch) {
+  HYPS_TRY(Files files, files_of_network(model, scratch, deployment.spec));
+  if (!model.labels_text.empty())
+    HYPS_CHECK(add_new_file(scratch / "labels.txt", model.labels_text, files));
+  files.insert(files.end(), deployment.more_files.begin(), deployment.more_files.end());
+  const std::string spec = protocol::encode_spec(deployment.spec);
+  HYPS_CHECK(add_new_file(scratch / protocol::kSpecFile, spec, files));
+  Progress progress("uploading");
+  HYPS_TRY(const auto uploaded, client.upload(files, [&](std::uint64_t done, std::uint64_t total) {
+    progress.show(done, total);
+  }));
+  HYPS_CHECK(client.request(
+      protocol::Deploy{0, ModelName(deployment.name), uploaded, spec, deployment.origin}));
+  return {};
 }
 
 std::string older_plan_note(Client& client, const std::string& name) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/cluster/protocol/model_spec.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/models/model_files.hpp"
 
@@ -13,9 +14,16 @@ namespace hyps::cli {
 
 using Files = std::vector<std::pair<std::filesystem::path, std::string>>;
 
-// The model's own files, and its labels and preprocessing as the cluster knows them; what has to be
-// written first is written into `scratch`.
-Result<Files> files_of(const Model& model, const std::filesystem::path& scratch);
+// What is sent to the hub.
+struct Deployment {
+  std::string name;
+  protocol::ModelSpec spec;
+  Files more_files = {};  // The files of --known and --fast.
+  std::string origin = {};
+};
+// Uploads the model with its model.json, and deploys it. It writes temporary files into `scratch`.
+Status send_deployment(Client& client, const Model& model, Deployment deployment,
+                       const std::filesystem::path& scratch);
 
 // Instead of seconds: no longer than it takes to know that it fits nowhere.
 inline constexpr int kUntilKnown = -1;

@@ -4,10 +4,35 @@
 #include <fmt/ranges.h>
 
 #include "common/plan/partition/regions.hpp"
+#include "common/plan/partition/replication.hpp"
 
 namespace hyps::cli {
 
 using enum Setting::Trait;
+
+namespace {
+
+// Those rows of the spec's table whose type an option can have.
+SettingTable spec_settings(protocol::ModelSpec& spec) {
+  SettingTable table;
+  for (const protocol::SpecRow& row : protocol::rows_of(spec)) {
+    const auto add = [&]<typename Member>(Member* member) {
+      if constexpr (std::is_constructible_v<Setting::Place, Member*>)
+        table.emplace_back(row.key, member, row.help).one_of(row.choices);
+    };
+    std::visit(add, row.place);
+  }
+  return table;
+}
+
+void copy_common_keys(const SettingTable& from, const SettingTable& to) {
+  for (const Setting& row : to) {
+    const auto source = std::ranges::find(from, row.key, &Setting::key);
+    if (source != from.end()) row.read(source->json());
+  }
+}
+
+}  // namespace
 
 // clang-format off
 SettingTable settings_of(ModelFiles& files) {
@@ -87,21 +112,14 @@ SettingTable settings_of(CutOptions& cut) {
 std::vector<std::pair<std::string, SettingTable>> sections_of(DeployOptions& options) {
   Setting file("file", &options.files.model, "MODEL.onnx, a folder with a model, "
                "hf:OWNER/NAME[@REVISION] from Hugging Face, or a name from `hyps models`", kPath);
-  const SettingTable jobs{
-      Setting("keep", &options.keep, "all processes every image; newest, for cameras, replaces a "
-              "waiting image with the next one from the same source")
-          .one_of({"all", "newest"}),
-      Setting("durability", &options.durability, "full stores every job on disk; none, for live "
-              "frames, writes nothing and loses the frames in flight if the hub crashes")
-          .one_of({"full", "none"}),
-      Setting("short_results", &options.short_results, "Also publish each outcome on "
-              "hyps/MODEL/output/short, in a packet of at most 256 bytes for microcontrollers")};
+  SettingTable jobs = spec_settings(options.spec);
+  std::erase_if(jobs, [](const Setting& row) { return row.help.empty(); });
   const SettingTable redundancy{
-      Setting("replicas", &options.replication.replicas,
+      Setting("replicas", &options.spec.replicas,
               "Number of workers that can vote on each partition").between(1, partition::kMaxReplicas),
-      Setting("quorum", &options.replication.quorum,
+      Setting("quorum", &options.spec.quorum,
               "Number of replicas that must agree [a majority]"),
-      Setting("replica_mode", &options.replica_mode, "majority asks a quorum, and more replicas if "
+      Setting("replica_mode", &options.spec.replica_mode, "majority asks a quorum, and more replicas if "
               "it disagrees; all asks every replica at once; first forwards the first result and "
               "checks it afterwards; standby keeps replicas for failover, without voting")
           .one_of({"majority", "all", "first", "standby"}),
@@ -129,71 +147,25 @@ Status set_values(const Setting& row, const Texts& values) {
   return row.check_range();
 }
 
-Result<partition::Replication> replication_of(const DeployOptions& options) {
-  using Mode = partition::Replication::Mode;
-  partition::Replication replication = options.replication;
-  for (const Mode mode : {Mode::majority, Mode::all, Mode::first, Mode::standby}) {
-    if (options.replica_mode == partition::to_string(mode)) replication.mode = mode;
+protocol::ModelSpec spec_of(DeployOptions options, const Model& model) {
+  CutOptions& cut = options.cut;
+  protocol::ModelSpec spec = spec_of(model);
+  spec.copies = cut.objective == "throughput" && cut.given() && cut.is_automatic();
+  options.pipeline.windows = options.pipeline.windows_of(model);
+  if (cut.workers > 0 || !cut.plan_file.empty()) {
+    // The manager plans again only what was planned for the real workers.
+    cut.strategy = "auto";
+    cut.pins = cut.forbidden = cut.tiers = "";
   }
-  if (replication.quorum == 0) {
-    replication.quorum = replication.mode == Mode::standby ? 1 : replication.replicas / 2 + 1;
-  }
-  HYPS_CHECK(partition::check(replication));
-  return replication;
+  copy_common_keys(settings_of(options), spec_settings(spec));
+  return spec;
 }
 
-protocol::ModelOptions model_options(const DeployOptions& given, const Model& model) {
-  const CutOptions& cut = given.cut;
-  protocol::ModelOptions options{
-      .keep_newest = given.keep == "newest",
-      .half_weights = given.files.weights == "half",
-      .durable = given.durability != "none",
-      .fixed_objective = cut.objective == "latency",
-      .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic(),
-      .fp16 = given.files.precision == "fp16",
-      .int8 = given.files.precision == "int8",
-      .short_results = given.short_results,
-      .all_replicas = given.replica_mode == "all" && given.replication.replicas > 1,
-      .windows = given.pipeline.windows_of(model),
-      .then = given.pipeline.then,
-      .max_crops = given.pipeline.max_crops};
-  // The manager plans again only what was planned for the real workers.
-  if (cut.workers > 0 || !cut.plan_file.empty()) return options;
-  if (cut.strategy != "auto") options.strategy = cut.strategy;
-  options.pins = cut.pins;
-  options.forbidden = cut.forbidden;
-  options.tiers = cut.tiers;
+DeployOptions options_of(const protocol::ModelSpec& spec) {
+  DeployOptions options;
+  options.spec = spec;
+  copy_common_keys(spec_settings(options.spec), settings_of(options));
   return options;
-}
-
-void correct(DeployOptions& options, const reply::ModelDetails& model) {
-  options.files.weights = model.weights;
-  options.files.precision = model.precision;
-  options.fast.is_on = model.fast;
-  options.keep = model.keep;
-  options.short_results = model.short_results;
-  options.durability = model.durability;
-  options.pipeline.then = model.then;
-  options.pipeline.max_crops = model.max_crops.value_or(options.pipeline.max_crops);
-
-  auto actual = partition::Replication();
-  if (const auto& asked = model.requested) {
-    if (const auto one = partition::replication_from_json(dump(asked->replication))) actual = *one;
-    if (asked->all_replicas.value_or(false)) actual = actual.asking_all();
-    CutOptions& cut = options.cut;
-    if (!asked->own_plan && cut.given()) cut = {};
-    if (!model.fast) cut.objective = asked->objective;  // --fast implies one.
-    if (cut.workers == 0 && cut.plan_file.empty()) {
-      cut.strategy = asked->strategy.empty() ? "auto" : asked->strategy;
-      std::tie(cut.pins, cut.forbidden, cut.tiers) =
-          std::tie(asked->pin, asked->forbid, asked->tiers);
-    }
-  }
-  if (actual.replicas == 1 && options.replication.replicas == 1) return;
-  options.replication.replicas = actual.replicas;
-  options.replica_mode = partition::to_string(actual.mode);
-  if (const auto implied = replication_of(options); !implied || *implied != actual)
-    options.replication.quorum = actual.quorum;
 }
 
 }  // namespace hyps::cli

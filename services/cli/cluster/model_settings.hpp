@@ -1,4 +1,4 @@
-// The table of a deployment's options, and their conversion to and from what the hub stores.
+// The table of a deployment's options, and their conversion to and from a ModelSpec.
 #pragma once
 
 #include "services/cli/cluster/deploy.hpp"
@@ -17,10 +17,9 @@ SettingTable settings_of(DeployOptions& options);
 // Several values for a single setting are joined with commas.
 Status set_values(const Setting& row, const Texts& values);
 
-// The default quorum is the smallest majority.
-Result<partition::Replication> replication_of(const DeployOptions& options);
-protocol::ModelOptions model_options(const DeployOptions& given, const Model& model);
-// Changes those options that contradict what the hub reports.
-void correct(DeployOptions& options, const reply::ModelDetails& model);
+// It lacks what only the deployment's later steps find out, such as the plan.
+protocol::ModelSpec spec_of(DeployOptions options, const Model& model);
+// The options that these settings show. They include no paths.
+DeployOptions options_of(const protocol::ModelSpec& spec);
 
 }  // namespace hyps::cli

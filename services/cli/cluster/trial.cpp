@@ -64,12 +64,9 @@ auto while_deployed(Client& client, const Model& model, partition::Plan plan, co
   const ModelName name("trial-" + random_name());
   plan.model = name.text;
   const ScratchFolder scratch("hyps-trial");
-  HYPS_TRY(const Files paths, files_of(model, scratch.path()));
-  HYPS_TRY(const auto files, client.upload(paths, [](std::uint64_t, std::uint64_t) {}));
-  const protocol::ModelOptions options{.half_weights = model.half_weights,
-                                       .fp16 = model.graph.precision == cnn::Precision::fp16};
-  HYPS_CHECK(
-      client.request(protocol::Deploy{0, name, files, partition::to_json(plan), {}, {}, options}));
+  Deployment deployment{name.text, spec_of(model)};
+  deployment.spec.plan_json = partition::to_json(plan);
+  HYPS_CHECK(send_deployment(client, model, std::move(deployment), scratch.path()));
   const auto ready =
       wait_until_ready(client, name.text, kUntilKnown, cnn::cost_of(model.graph).weight_bytes);
   auto result = ready ? use(name) : ready.error();

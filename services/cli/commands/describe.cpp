@@ -57,16 +57,14 @@ planning::Placement placement_of(const std::string& plan, const std::vector<repl
 Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions& options,
                            Json json) {
   HYPS_TRY(const auto model, reply::read<reply::ModelDetails>(json));
-  const auto notice = download(client, model.files, kGuessesFile);
-  const std::string guesses =
-      notice ? *notice : "some settings are a guess; `hyps inspect` on the model's file names them";
+  HYPS_TRY(const auto spec, protocol::decode_spec(dump(model.spec)));
+  const std::string& guesses = spec.guesses;
   if (!guesses.empty()) json["guesses"] = guesses;
   fmt::print("{}", cli.json() ? json.dump(2) + "\n" : page_of(model));
   if (!cli.json() && !guesses.empty()) fmt::print("\n{}\n", printable(guesses, "\n"));
   if (cli.json() || model.plan_json.empty()) return kOk;
   HYPS_TRY(auto plan, partition::plan_from_json(model.plan_json.dump()));
-  if (!model.requested || model.requested->all_replicas.value_or(true))
-    partition::ask_all_replicas(plan);
+  if (spec.asks_all_replicas()) partition::ask_all_replicas(plan);
   HYPS_TRY(const auto partitions, reply::list<reply::Copy>(client, options.name));
   fmt::print("\n{}\n{}", partition::to_table(plan), shown(partitions));
   if (!model.feature_maps.empty()) fmt::print("\n{}", shown(model.feature_maps));

@@ -46,9 +46,7 @@ Result<int> run(const PartitionOptions& options) {
   HYPS_TRY(partition::Plan plan, plan_with(model, options.cut));
   const std::filesystem::path folder = options.folder;
   HYPS_CHECK(make_folder(folder));
-  const bundle::Extras inputs{.labels = model.labels_text,
-                              .preprocess = reading_of(model),
-                              .half_weights = model.half_weights};
+  const bundle::Extras inputs{model.labels_text, spec_of(model)};
   HYPS_TRY(const bool has_picture, bundle::wants_picture(model.graph, inputs));
   if (has_picture) {
     partition::add_picture(plan, image::placement_value(partition::kPictureTensor));

@@ -20,7 +20,7 @@ struct ApplyOptions {
 Result<int> export_setup(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto records, fetch_records(*client));
-  HYPS_TRY(const auto models, deployed_models(*client, records));
+  HYPS_TRY(const auto models, deployed_models(*client));
   fmt::print("{}", setup_text(models, records));
   return kOk;
 }

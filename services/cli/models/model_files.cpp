@@ -237,8 +237,11 @@ void warn_of_unused_windows(const Model& model) {
              model.yaml_name);
 }
 
-std::string reading_of(const Model& model) {
-  return image::to_yaml(model.preprocess) + answer::to_yaml(model.reader);
+protocol::ModelSpec spec_of(const Model& model) {
+  return {.reading = image::to_yaml(model.preprocess) + answer::to_yaml(model.reader),
+          .guesses = guess_notice(model),
+          .weights = model.half_weights ? "half" : "full",
+          .precision = model.graph.precision == cnn::Precision::fp16 ? "fp16" : "fp32"};
 }
 
 Status check_no_payload(const Model& model) {

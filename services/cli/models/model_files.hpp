@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
 #include "common/model/cnn/graph.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/vision/answer/resolve.hpp"
@@ -69,14 +70,12 @@ Result<Model> load_network(const ModelFiles& files);
 Status apply_settings(Model& model);
 // Says which settings are guesses and how to check them; empty if none are.
 std::string guess_notice(const Model& model);
-// The file of a deployed model that holds this notice.
-inline constexpr const char* kGuessesFile = "guesses.txt";
 // Where pictures are to be read, and nobody has said how: says what is assumed.
 void tell_assumed(const Model& model);
 // For commands that concern only the network.
 void warn_of_unused_windows(const Model& model);
-// How pictures and outputs are read, whole, as the YAML beside a model.
-std::string reading_of(const Model& model);
+// The settings that follow from the model and its own files.
+protocol::ModelSpec spec_of(const Model& model);
 // Of verbs that run nothing. Error: invalid, if there is something to run on.
 Status check_no_payload(const Model& model);
 

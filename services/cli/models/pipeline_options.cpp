@@ -10,7 +10,7 @@ namespace hyps::cli {
 namespace {
 
 bundle::Stage stage_of(const Model& model) {
-  return {model.graph, {model.labels_text, reading_of(model), model.half_weights}};
+  return {model.graph, {model.labels_text, spec_of(model)}};
 }
 
 Result<bundle::Stage> load_second_model(regions::Crops crops) {
@@ -39,7 +39,7 @@ std::string PipelineOptions::windows_of(const Model& model) const {
 Status check_pipeline_options(const PipelineOptions& options, const Model& model) {
   bundle::Pipeline pipeline{options.windows_of(model), {stage_of(model)}};
   // The first model stands in for each of the others.
-  for (const regions::Crops& crops : bundle::crops_of(options)) {
+  for (const regions::Crops& crops : options.crops()) {
     pipeline.stages.emplace_back(stage_of(model)).crops = crops;
     const std::string& name = pipeline.stages.back().crops.model;
     if (is_valid_name(name) && !name.ends_with(".onnx")) continue;
@@ -55,7 +55,7 @@ Result<FolderResult> run_pipeline(const PipelineOptions& options, const Model& m
   bundle::Pipeline pipeline{options.windows_of(model), {stage_of(model)}};
   pipeline.stages.front().extras.fast = std::move(fast);
   tell_assumed(model);
-  for (const regions::Crops& crops : bundle::crops_of(options)) {
+  for (const regions::Crops& crops : options.crops()) {
     auto stage = load_second_model(crops);
     if (!stage) return stage.error().about("--then " + crops.model);
     pipeline.stages.push_back(std::move(*stage));

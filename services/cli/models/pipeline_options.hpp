@@ -7,8 +7,14 @@
 
 namespace hyps::cli {
 
-// Only the members for regions are used. Without `windows`, the model's YAML decides.
-struct PipelineOptions : protocol::ModelOptions {
+struct PipelineOptions {
+  std::string windows;  // If it is empty, the model's YAML decides.
+  std::vector<std::string> then;
+  int max_crops = protocol::ModelSpec().max_crops;
+
+  [[nodiscard]] std::vector<regions::Crops> crops() const {
+    return bundle::crops_of(then, max_crops);
+  }
   // As in regions::Windows.
   [[nodiscard]] std::string windows_of(const Model& model) const;
   [[nodiscard]] bool apply_to(const Model& model) const {

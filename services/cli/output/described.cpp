@@ -94,6 +94,7 @@ std::string page_of(const reply::ModelDetails& model) {
       headline("Model", model.name, model.degraded ? "degraded" : enum_name(model.state));
   page += fact("problem", model.problem);
   if (!model.replaces.empty()) page += fact("update", "the previous version is still serving");
+  page += fact("revision", model.revision);
   std::string jobs = fmt::format("{} running, {} waiting, {} done, {} failed", model.jobs_running,
                                  model.jobs_waiting, model.jobs_done, model.jobs_failed);
   if (model.jobs_superseded > 0) jobs += fmt::format(", {} superseded", model.jobs_superseded);

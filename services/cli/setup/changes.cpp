@@ -13,7 +13,7 @@ namespace {
 std::vector<std::string> in_order_of_use(std::map<std::string, PipelineOptions> models) {
   std::vector<std::string> names;
   const auto is_free = [&](const auto& model) {
-    return std::ranges::none_of(bundle::crops_of(model.second),
+    return std::ranges::none_of(model.second.crops(),
                                 [&](const auto& crops) { return models.contains(crops.model); });
   };
   for (auto next = models.begin();
@@ -79,8 +79,7 @@ class ChangePlanner {
 
   Status plan_model(const Setup::Model& source) {
     const DeployOptions& options = source.options;
-    for (const auto& crops : bundle::crops_of(options.pipeline))
-      HYPS_CHECK(check_available(crops.model));
+    for (const auto& crops : options.pipeline.crops()) HYPS_CHECK(check_available(crops.model));
     const auto present = deployed_.find(options.name);
     const bool exists = present != deployed_.end();
     if (exists) {
@@ -91,7 +90,7 @@ class ChangePlanner {
       if (matches && (actual.state != protocol::ModelState::failed || !actual.replaces.empty()))
         return {};
     }
-    written_.insert({kDeploymentRecords + options.name, kDefaultDetectorRecord});
+    written_.insert(kDefaultDetectorRecord);
     HYPS_TRY(const Model model, check_deployment(cli_, options));
     DeployedModel& facts = facts_[options.name];
     facts.name = options.name;
@@ -245,7 +244,7 @@ class ChangePlanner {
 
 Result<std::vector<Change>> plan_changes(const Cli& cli, Client& client, const Setup& setup,
                                          const Records& records, bool prunes) {
-  HYPS_TRY(auto deployed, deployed_models(client, records));
+  HYPS_TRY(auto deployed, deployed_models(client));
   return ChangePlanner(cli, client, records, std::move(deployed)).plan(setup, prunes);
 }
 

@@ -237,7 +237,7 @@ void write_model(const std::string& name, Deployed model, YAML::Emitter& out) {
     } else {
       out << YAML::Flow << values->second;
     }
-    if (key == "file" && model.fingerprint.empty()) {
+    if (key == "file" && model.origin.fingerprint.empty()) {
       out << YAML::Comment("A guess; the file and further options were not recorded.");
     } else if (std::error_code ignored; key == "file" && values->second.front().starts_with('/') &&
                                         !std::filesystem::exists(values->second.front(), ignored)) {

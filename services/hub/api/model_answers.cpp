@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "common/cluster/protocol/linked_files.hpp"
+#include "common/plan/planning/wanted_replication.hpp"
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
@@ -18,8 +19,7 @@ namespace {
 std::string objective_of(const State& s, const protocol::ModelRecord& model) {
   const auto* plan = s.plans.find(model.plan);
   if (plan != nullptr) return partition::to_string(plan->plan.objective);
-  return model.wanted_objective.empty() ? to_string(partition::Objective::latency)
-                                        : model.wanted_objective;
+  return model.spec.first_objective();
 }
 
 // What the worker has chosen for a partition of a fast model, or an empty string.
@@ -45,13 +45,6 @@ std::vector<int> count_running(const State& s, const PlanId& plan) {
     }
   }
   return counts;
-}
-
-// It changes whenever the model is deployed with other files.
-std::string revision_of(const protocol::ModelRecord& model) {
-  std::string files;
-  for (const auto& file : model.files) files += file.name + file.digest.hex();
-  return digest_of(files).hex();
 }
 
 void add_files(const std::vector<protocol::FileRef>& files, std::vector<reply::File>& list) {
@@ -104,7 +97,8 @@ reply::Model model_reply(const State& s, const protocol::ModelRecord& model) {
   const Totals& counted = s.models.usage(model.name).totals;
   const protocol::ModelRecord& last = last_deployed(s, model);
   reply::Model out{state_of(s, last), model.plan.text};
-  out.revision = revision_of(model);
+  out.revision =
+      model.former_revision.empty() ? revision_of(model.files).hex() : model.former_revision;
   out.objective = objective_of(s, model);
   if (const auto* plan = s.plans.find(model.plan)) out.partitions = std::ssize(plan->declared());
   out.jobs_waiting = jobs.waiting;
@@ -112,41 +106,46 @@ reply::Model model_reply(const State& s, const protocol::ModelRecord& model) {
   out.jobs_done = counted.done;
   out.jobs_failed = counted.failed;
   out.jobs_superseded = counted.superseded;
-  if (model.options.keep_newest) out.keep = kNewest;
-  if (model.options.half_weights) out.weights = "half";
-  if (model.options.int8) out.precision = "int8";
-  if (model.options.fp16) out.precision = "fp16";
-  if (!model.options.durable) out.durability = "none";
+  out.keep = model.spec.keep;
+  out.weights = model.spec.weights;
+  out.precision = model.spec.precision;
+  out.durability = model.spec.durability;
   out.available = is_available(s, model);
   out.submit = true;
-  out.short_results = model.options.short_results;
-  out.fast = std::ranges::count(model.files, protocol::kFastFile, &protocol::FileRef::name) > 0;
-  out.windows = model.options.windows;
-  out.then = model.options.then;
-  if (!out.then.empty()) out.max_crops = model.options.max_crops;
+  out.short_results = model.spec.short_results;
+  out.fast = model.spec.fast;
+  out.windows = model.spec.windows;
+  out.then = model.spec.then;
+  if (!out.then.empty()) out.max_crops = model.spec.max_crops;
   out.waits_for = last.waits_for;
   out.fits_nowhere = fits_nowhere(last);
   if (&last != &model) out.replaces = model.plan.text;
   return out;
 }
 
-std::string model_text(const State& s, const ModelName& name) {
+std::string model_text(const State& s, const ModelName& name, bool is_for_operator) {
   const protocol::ModelRecord& model = s.models.at(name);
-  const protocol::ModelOptions& options = model.options;
+  const protocol::ModelSpec& spec = model.spec;
   reply::ModelDetails out{model_reply(s, model)};
   add_files(model.files, out.files);
   out.image_bytes = std::llround(s.models.usage(name).mean_image_bytes);
   if (const auto* plan = s.plans.find(model.plan)) add_plan(s, *plan, out);
-  const bool has_objective = options.fixed_objective || model.wanted_objective != "latency";
-  const Json replication = parse_json_or_discard(model.wanted_replication);
-  out.requested = {has_objective ? model.wanted_objective : "",
-                   options.strategy,
-                   options.pins,
-                   options.forbidden,
-                   options.tiers,
-                   replication.is_object() ? replication : Json(),
-                   !model.wanted_plan_json.empty(),
-                   options.all_replicas};
+  const auto wanted = planning::wanted_replication(spec);
+  out.requested = {spec.fast && !spec.has_regions() ? spec.first_objective() : spec.objective,
+                   spec.strategy == "auto" ? "" : spec.strategy,
+                   spec.pin,
+                   spec.forbid,
+                   spec.tiers,
+                   wanted && spec.replicas > 1 ? parse_json(partition::to_json(*wanted)) : Json(),
+                   !spec.plan_json.empty(),
+                   spec.asks_all_replicas()};
+  out.spec = parse_json(encode_spec(spec));
+  const protocol::ModelRecord& last = last_deployed(s, model);
+  const bool is_replacing = &last != &model && last.state != ModelState::failed;
+  if (is_replacing) out.next_spec = parse_json(encode_spec(last.spec));
+  // The origin names paths on the operator's machine.
+  const Json origin = parse_json_or_discard((is_replacing ? last : model).origin);
+  if (is_for_operator && origin.is_object()) out.origin = origin;
   return dump(out);
 }
 

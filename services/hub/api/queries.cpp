@@ -98,7 +98,10 @@ void answer_question(const Api& api, const Question& question, const Replier& re
       {"votes", [&] { reply(dump(votes_reply(s))); }},
       {"models", [&] { reply(list_text(models_reply(s))); }},
       {"model",
-       [&] { is_model ? reply(model_text(s, ModelName(name))) : reply(unknown(question)); }},
+       [&] {
+         is_model ? reply(model_text(s, ModelName(name), question.is_from_operator))
+                  : reply(unknown(question));
+       }},
       {"partitions", [&] { reply(list_text(copies_reply(s, name))); }},
       {"jobs", [&] { reply(list_text(jobs_reply(s, question))); }},
       {"failed_jobs",

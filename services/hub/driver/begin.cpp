@@ -38,7 +38,7 @@ void begin_models(State& s, Restored& restored) {
   }
   for (auto& record : restored.models) {
     const PlanState* plan = s.plans.find(record.plan);
-    if (record.options.keep_newest || (plan != nullptr && plan->policy.is_for_stream)) {
+    if (record.spec.keeps_newest() || (plan != nullptr && plan->policy.is_for_stream)) {
       s.models.demand(record.name).assume_streaming(s.now.steady);
     }
     s.models.put(Place::model, record);

@@ -86,7 +86,8 @@ struct FromClient {
   void operator()(const protocol::Deploy& m) const {
     on_deploy(s, m, [&state = s, to = peer, deploy = m](const Status& status) {
       if (!status.ok()) return state.io.refuse(to, deploy.request, status.error());
-      state.io.confirm(to, deploy.request, model_text(state, deploy.model));
+      state.io.confirm(to, deploy.request,
+                       model_text(state, deploy.model, /*is_for_operator=*/true));
     });
   }
   void operator()(const protocol::Remove& m) const {

@@ -33,7 +33,7 @@ bool Redelivery::is_kept(const bus::Message& message) const {
   const auto input = bus::parse_input_topic(message.topic);
   if (!input || message.property("durability") == "none") return false;
   const protocol::ModelRecord* model = s_.models.find(input->model);
-  return model == nullptr ? is_catching_up_ : model->options.durable;
+  return model == nullptr ? is_catching_up_ : model->spec.is_durable();
 }
 
 // ---- Pairing the copies -------------------------------------------------------------------------
@@ -88,7 +88,7 @@ void Redelivery::on_session_connected() {
 
 void Redelivery::follow_models() {
   for (const auto& [name, model] : s_.models) {
-    if (model.options.durable && subscribed_.insert(name).second)
+    if (model.spec.is_durable() && subscribed_.insert(name).second)
       session_->subscribe(inputs_of(name));
   }
 }
@@ -101,7 +101,7 @@ void Redelivery::on_batch(std::vector<bus::Message> batch) {
       take_claim(message);
     } else if (const auto input = bus::parse_input_topic(message.topic)) {
       const protocol::ModelRecord* model = s_.models.find(input->model);
-      if (model == nullptr || !model->options.durable) unwanted.insert(input->model);
+      if (model == nullptr || !model->spec.is_durable()) unwanted.insert(input->model);
       if (!other_hub_.empty()) continue;
       has_backlog_ = true;
       if (is_only_copy(message)) {

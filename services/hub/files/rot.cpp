@@ -87,7 +87,7 @@ std::string damage_of(const State& s, const protocol::ModelRecord& model) {
   const auto* own = s.files.first_missing(model.files);
   const auto* plan = s.plans.find(model.plan);
   const auto* bundle = plan == nullptr ? nullptr : damaged_bundle(s, *plan);
-  if (own != nullptr && !model.options.then.empty() && protocol::is_linked(own->name)) {
+  if (own != nullptr && !model.spec.then.empty() && protocol::is_linked(own->name)) {
     return "a stored file of one of its second models is damaged; deploy that model again";
   }
   if (own != nullptr) {

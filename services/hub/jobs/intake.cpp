@@ -116,7 +116,7 @@ std::optional<Failure> fault_of(const State& s, const UserInput& input) {
 bool is_durable(const State& s, const UserInput& input) {
   if (!input.durability.empty()) return input.durability != "none";
   const auto* model = s.models.find(input.model);
-  return model == nullptr || model->options.durable;
+  return model == nullptr || model->spec.is_durable();
 }
 
 // A client that sends NumPy arrays (.npy or .npz), as a parent cluster does, expects arrays back.
@@ -318,7 +318,7 @@ void Intake::accept(const UserInput& input, JobSummary described, const std::str
   job.sequence = jobs_.next_sequence();
   job.accepted_unix_ms = s_.now.unix_ms;
   job.keeps_newest =
-      input.keep.empty() ? models_.at(input.model).options.keep_newest : input.keep == kNewest;
+      input.keep.empty() ? models_.at(input.model).spec.keeps_newest() : input.keep == kNewest;
   job.is_durable = is_durable(s_, input);
   job.keeps_outputs = wants_outputs(input);
   job.keeps_checkpoints = job.is_durable && input.outputs == "keep";

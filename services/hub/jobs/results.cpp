@@ -146,7 +146,7 @@ void Publisher::publish(const JobSummary& job, const std::string& outcome, const
 
 void Publisher::publish_short(const JobSummary& job, const std::string& outcome) {
   const auto* model = s_.models.find(job.model);
-  if (model == nullptr || !model->options.short_results) return;
+  if (model == nullptr || !model->spec.short_results) return;
   const std::string topic = bus::short_output_topic(job.model);
   publish(job, short_result(outcome, topic), {topic, {}});
 }

@@ -21,7 +21,7 @@ std::set<ModelName> second_models(const State& s, const ModelName& name) {
   for (const Place place : {Place::model, Place::successor}) {
     const auto* model = s.models.find(place, name);
     if (model == nullptr || model->state == ModelState::failed) continue;
-    for (const std::string& then : model->options.then) names.insert(second_model(then));
+    for (const std::string& then : model->spec.then) names.insert(second_model(then));
   }
   return names;
 }
@@ -48,25 +48,23 @@ const ModelName* find_user(const State& s, const ModelName& second) {
 bool has_windows(const State& s, const ModelName& name) {
   return std::ranges::any_of(std::array{Place::model, Place::successor}, [&](Place place) {
     const auto* model = s.models.find(place, name);
-    return model != nullptr && model->state != ModelState::failed &&
-           !model->options.windows.empty();
+    return model != nullptr && model->state != ModelState::failed && !model->spec.windows.empty();
   });
 }
 
 }  // namespace
 
-Status check_links(const State& s, const ModelName& name, const protocol::ModelOptions& options,
-                   bool is_replicated) {
-  if (options.then.size() >= partition::kMaxRegionNetworks) {
+Status check_links(const State& s, const ModelName& name, const protocol::ModelSpec& spec) {
+  if (spec.then.size() >= partition::kMaxRegionNetworks) {
     return invalid(
         fmt::format("at most {} models can follow a detector", partition::kMaxRegionNetworks - 1));
   }
-  if (const ModelName* user = options.windows.empty() ? nullptr : find_user(s, name)) {
+  if (const ModelName* user = spec.windows.empty() ? nullptr : find_user(s, name)) {
     return invalid(fmt::format(
         "{} runs {} on crops, which cannot have windows; deploy this one with another --name",
         user->text, name.text));
   }
-  for (const std::string& then : options.then) {
+  for (const std::string& then : spec.then) {
     const ModelName second = second_model(then);
     std::set<ModelName> visited;
     if (const std::string chain = chain_between(s, second, name, visited); !chain.empty()) {
@@ -75,8 +73,7 @@ Status check_links(const State& s, const ModelName& name, const protocol::ModelO
     }
     for (const ModelName& reached : visited) {
       const auto* model = s.models.find(reached);
-      if (!is_replicated || model == nullptr || !(model->options.fp16 || model->options.int8))
-        continue;
+      if (spec.replicas == 1 || model == nullptr || model->spec.precision == "fp32") continue;
       return invalid(fmt::format("replicas can compare only fp32; deploy {} without --precision",
                                  reached.text));
     }
@@ -99,9 +96,9 @@ Status check_unused(const State& s, const ModelName& name) {
 
 Result<std::vector<protocol::FileRef>> with_linked_files(const State& s,
                                                          std::vector<protocol::FileRef> files,
-                                                         const protocol::ModelOptions& options) {
-  for (std::size_t i = 0; i < options.then.size(); ++i) {
-    const ModelName name = second_model(options.then[i]);
+                                                         const protocol::ModelSpec& spec) {
+  for (std::size_t i = 0; i < spec.then.size(); ++i) {
+    const ModelName name = second_model(spec.then[i]);
     const auto* second = s.models.find(name);
     if (second == nullptr) {
       return Error{ErrorKind::not_found,

@@ -5,10 +5,9 @@
 
 namespace hyps::hub {
 
-// Whether the model may be deployed with these options, given the models that it uses and those
+// Whether the model may be deployed with these settings, given the models that it uses and those
 // that use it.
-Status check_links(const State& s, const ModelName& name, const protocol::ModelOptions& options,
-                   bool is_replicated);
+Status check_links(const State& s, const ModelName& name, const protocol::ModelSpec& spec);
 // Fails if another model runs this one on its objects.
 Status check_unused(const State& s, const ModelName& name);
 
@@ -16,6 +15,6 @@ Status check_unused(const State& s, const ModelName& name);
 // Errors: not_found or invalid, if one is missing or has failed.
 Result<std::vector<protocol::FileRef>> with_linked_files(const State& s,
                                                          std::vector<protocol::FileRef> files,
-                                                         const protocol::ModelOptions& options);
+                                                         const protocol::ModelSpec& spec);
 
 }  // namespace hyps::hub

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "common/base/json_text.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/large_models.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
+#include "common/plan/planning/wanted_replication.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/models/links.hpp"
 #include "services/hub/models/successors.hpp"
@@ -17,35 +19,38 @@ namespace hyps::hub {
 
 namespace {
 
-Status check_deploy(const State& s, const protocol::Deploy& deploy) {
-  if (!is_valid_name(deploy.model.text) || bus::is_reserved(deploy.model)) {
+// The hub decides by the message's copy of model.json, and second models get the file itself.
+Result<protocol::ModelSpec> spec_of(const protocol::Deploy& deploy) {
+  const auto file = std::ranges::find(deploy.files, protocol::kSpecFile, &protocol::FileRef::name);
+  if (file == deploy.files.end() ? !deploy.spec.empty() : *file != protocol::spec_file(deploy.spec))
+    return invalid("the deployment's settings differ from its file model.json");
+  return protocol::decode_spec(deploy.spec);
+}
+
+Status check_deploy(const State& s, const protocol::ModelRecord& deploy) {
+  if (!is_valid_name(deploy.name.text) || bus::is_reserved(deploy.name)) {
     return Error{
         ErrorKind::invalid,
-        "'" + deploy.model.text +
+        "'" + deploy.name.text +
             "' cannot be a model's name: use 1 to 64 of A-Z a-z 0-9 . _ -, and no reserved word"};
   }
-  if (!s.models.contains(deploy.model) &&
+  if (!s.models.contains(deploy.name) &&
       static_cast<std::int64_t>(s.models.size()) >= s.config.max_models) {
     return Error{ErrorKind::overloaded, "the max_models limit is reached; remove a model first"};
   }
-  const bool has_model = std::any_of(deploy.files.begin(), deploy.files.end(),
-                                     [](const auto& file) { return file.name == "model.onnx"; });
-  if (!has_model) return Error{ErrorKind::invalid, "there is no file model.onnx"};
+  if (!has_file(deploy.files, "model.onnx"))
+    return Error{ErrorKind::invalid, "there is no file model.onnx"};
   HYPS_CHECK(check_files(s, deploy.files));
-  if (!deploy.replication.empty()) {
-    HYPS_CHECK(partition::replication_from_json(deploy.replication));
-  }
-  if (!deploy.objective.empty()) {
-    HYPS_CHECK(partition::objective_named(deploy.objective));
-  }
-  if (deploy.plan_json.empty()) return {};
-  HYPS_TRY(const partition::Plan plan, partition::plan_from_json(deploy.plan_json));
+  HYPS_CHECK(planning::wanted_replication(deploy.spec));
+  HYPS_CHECK(partition::objective_named(deploy.spec.first_objective()));
+  if (deploy.spec.plan_json.empty()) return {};
+  HYPS_TRY(const partition::Plan plan, partition::plan_from_json(deploy.spec.plan_json));
   return partition::check(plan);
 }
 
 void on_deployed(State& s, Place place, const protocol::ModelRecord& record) {
   collect_files(s, s.models.put(place, record));
-  if (record.options.keep_newest) s.models.demand(record.name).assume_streaming(s.now.steady);
+  if (record.spec.keeps_newest()) s.models.demand(record.name).assume_streaming(s.now.steady);
   s.io.log(Log::Level::info, "model.deployed", {{"model", record.name.text}});
   s.due.snapshot = s.due.status = s.due.plans = true;
 }
@@ -59,21 +64,65 @@ std::vector<protocol::FileRef> own_files(std::vector<protocol::FileRef> files) {
 Result<std::vector<protocol::FileRef>> relinked_files(const State& s,
                                                       const protocol::ModelRecord& model,
                                                       const std::vector<protocol::FileRef>& old) {
-  HYPS_TRY(auto files, with_linked_files(s, old, model.options));
+  HYPS_TRY(auto files, with_linked_files(s, old, model.spec));
   if (files == old) return files;
-  HYPS_CHECK(check_links(s, model.name, model.options, !model.wanted_replication.empty()));
+  HYPS_CHECK(check_links(s, model.name, model.spec));
   HYPS_CHECK(check_files(s, files));
   return files;
 }
 
-// What runs is wanted after all.
-void drop_successor(State& s, const ModelName& name, const Io::OnStatus& done) {
+// Deploying a known revision changes only its origin. If it serves, its successor is dropped.
+void keep_revision(State& s, const protocol::ModelRecord& wanted, bool drops_successor,
+                   const Io::OnStatus& done) {
   store::Batch batch;
   batch.sync = true;
-  batch.deletes = {successor_key(name)};
-  s.io.persist(std::move(batch), [&s, name, done](const Status& status) {
-    if (status.ok()) collect_files(s, s.models.remove_successor(name));
+  if (drops_successor) batch.deletes = {successor_key(wanted.name)};
+  const auto with_origin = [&s, wanted] {
+    std::map<Place, protocol::ModelRecord> changed;
+    for (const Place place : {Place::model, Place::successor}) {
+      const auto* known = s.models.find(place, wanted.name);
+      if (known != nullptr && is_same_revision(*known, wanted) && !wanted.origin.empty() &&
+          known->origin != wanted.origin)
+        (changed[place] = *known).origin = wanted.origin;
+    }
+    return changed;
+  };
+  for (const auto& [place, record] : with_origin())
+    batch.puts.push_back(batch_of(place, record).puts.front());
+  if (batch.empty()) return done({});
+  s.io.persist(std::move(batch), [=, &s, name = wanted.name](const Status& status) {
+    if (!status.ok()) return done(status);
+    if (drops_successor) collect_files(s, s.models.remove_successor(name));
+    for (const auto& [place, record] : with_origin()) s.models.put(place, record);
     s.due.snapshot = s.due.status = s.due.plans = true;
+    done(status);
+  });
+}
+
+// Uses the record's name, files, settings and origin.
+void deploy_model(State& s, protocol::ModelRecord record, const Io::OnStatus& done) {
+  if (const Status status = check_links(s, record.name, record.spec); !status) return done(status);
+  auto files = with_linked_files(s, std::move(record.files), record.spec);
+  if (!files) return done(files.error());
+  record.files = std::move(*files);
+  if (const Status status = check_deploy(s, record); !status.ok()) return done(status);
+  const auto is_same = [&](const protocol::ModelRecord& known) {
+    return is_same_revision(known, record) && known.state != ModelState::failed;
+  };
+  if (const auto* model = s.models.find(record.name)) {
+    const bool is_last = is_same(last_deployed(s, *model));
+    if (is_last || is_same(*model)) return keep_revision(s, record, !is_last, done);
+  }
+  record.state = ModelState::waiting;
+  record.waits_for = protocol::ModelWait::plan;
+  record.problem = "waits for a manager to plan it";
+  const Place place = place_of_next(s, record.name);
+  s.models.begin_deployment();
+  s.io.persist(batch_of(place, record), [&s, place, record, done](const Status& status) {
+    s.models.end_deployment();
+    // The model may have been removed meanwhile, which deletes this record too.
+    const bool has_place = place == Place::model || s.models.contains(record.name);
+    if (status.ok() && has_place) on_deployed(s, place, record);
     done(status);
   });
 }
@@ -115,47 +164,16 @@ void update_demands(State& s) {
   }
 }
 
-void on_deploy(State& s, protocol::Deploy deploy, const Io::OnStatus& done) {
-  const protocol::ModelOptions& options = deploy.options;
-  if (const Status status = check_links(s, deploy.model, options, !deploy.replication.empty());
-      !status)
-    return done(status);
-  auto files = with_linked_files(s, std::move(deploy.files), options);
-  if (!files) return done(files.error());
-  deploy.files = std::move(*files);
-  if (const Status status = check_deploy(s, deploy); !status.ok()) return done(status);
-  const auto is_same = [&](const protocol::ModelRecord& known) {
-    return known.files == deploy.files && known.options == options &&
-           known.wanted_plan_json == deploy.plan_json &&
-           known.wanted_replication == deploy.replication &&
-           known.wanted_objective == deploy.objective && known.state != ModelState::failed;
-  };
-  const auto* model = s.models.find(deploy.model);
-  if (model != nullptr && is_same(last_deployed(s, *model))) return done({});
-  if (model != nullptr && is_same(*model)) return drop_successor(s, deploy.model, done);
-  protocol::ModelRecord record;
-  record.name = deploy.model;
-  record.files = deploy.files;
-  record.options = options;
-  record.wanted_plan_json = deploy.plan_json;
-  record.wanted_replication = deploy.replication;
-  record.wanted_objective = deploy.objective;
-  record.state = ModelState::waiting;
-  record.waits_for = protocol::ModelWait::plan;
-  record.problem = "waits for a manager to plan it";
-  const Place place = place_of_next(s, record.name);
-  s.models.begin_deployment();
-  s.io.persist(batch_of(place, record), [&s, place, record, done](const Status& status) {
-    s.models.end_deployment();
-    // The model may have been removed meanwhile, which deletes this record too.
-    const bool has_place = place == Place::model || s.models.contains(record.name);
-    if (status.ok() && has_place) on_deployed(s, place, record);
-    done(status);
-  });
+void on_deploy(State& s, const protocol::Deploy& deploy, const Io::OnStatus& done) {
+  const auto spec = spec_of(deploy);
+  if (!spec) return done(spec.error());
+  deploy_model(
+      s, {.name = deploy.model, .files = deploy.files, .spec = *spec, .origin = deploy.origin},
+      done);
 }
 
 std::string link_problem(const State& s, const protocol::ModelRecord& model) {
-  if (model.options.then.empty() || model.state == ModelState::failed) return {};
+  if (model.spec.then.empty() || model.state == ModelState::failed) return {};
   const auto files = relinked_files(s, model, model.files);
   return files ? "" : "it keeps an earlier version of a second model: " + files.error().message;
 }
@@ -165,7 +183,7 @@ void follow_second_models(State& s) {
   if (s.models.is_deploying()) return;
   for (const auto& [name, model] : s.models) {
     const protocol::ModelRecord* record = &last_deployed(s, model);
-    if (record->options.then.empty() && model.options.then.empty()) continue;
+    if (record->spec.then.empty() && model.spec.then.empty()) continue;
     const auto* old = &record->files;
     // A revision that has failed gets another try with other second models, if its files remain.
     if (old->empty()) old = &s.models.usage(name).deployed_files;
@@ -173,13 +191,13 @@ void follow_second_models(State& s) {
       record = &model;
       old = &model.files;
     }
-    if (record->options.then.empty()) continue;
+    if (record->spec.then.empty()) continue;
     const auto files = relinked_files(s, *record, *old);
     if (!files || *files == *old) continue;
-    const protocol::Deploy again{
-        0, name, *files, {}, record->wanted_replication, record->wanted_objective, record->options};
     s.io.log(Log::Level::info, "model.relinked", {{"model", name.text}});
-    return on_deploy(s, again, [](const Status&) {});
+    return deploy_model(
+        s, {.name = name, .files = *files, .spec = record->spec, .origin = record->origin},
+        [](const Status&) {});
   }
 }
 

@@ -7,7 +7,7 @@
 namespace hyps::hub {
 
 // Calls `done` once the model is written, or with the reason why it is refused.
-void on_deploy(State& s, protocol::Deploy deploy, const Io::OnStatus& done);
+void on_deploy(State& s, const protocol::Deploy& deploy, const Io::OnStatus& done);
 void on_remove(State& s, SpotChecker& spot_checker, OutputServer& outputs, const Peer& peer,
                const protocol::Remove& remove);
 

@@ -34,7 +34,7 @@ Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
   record.plan_json = set.plan_json;
   for (const Place place : {Place::model, Place::successor}) {
     const auto* planned = s.models.find(place, set.model);
-    if (planned != nullptr && planned->files == set.model_files) record.options = planned->options;
+    if (planned != nullptr && planned->files == set.model_files) record.spec = planned->spec;
   }
   record.bundles = set.bundles;
   HYPS_TRY(PlanState plan, make_plan_state(record));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -14,11 +15,6 @@ namespace {
 
 // A worker that takes turns never has all of it loaded.
 constexpr Milliseconds kLoading{120'000};
-
-bool is_same_deployment(const protocol::ModelRecord& a, const protocol::ModelRecord& b) {
-  return a.files == b.files && a.options == b.options && a.wanted_plan_json == b.wanted_plan_json &&
-         a.wanted_replication == b.wanted_replication && a.wanted_objective == b.wanted_objective;
-}
 
 bool is_loaded(const State& s, const PlanState& plan) {
   return std::all_of(plan.routes.begin(), plan.routes.end(), [&](const auto& entry) {
@@ -86,9 +82,13 @@ std::optional<Place> place_planned(const State& s, const ModelName& name,
   return mends ? Place::model : Place::successor;
 }
 
+bool is_same_revision(const protocol::ModelRecord& a, const protocol::ModelRecord& b) {
+  return protocol::revision_of(a.files) == protocol::revision_of(b.files);
+}
+
 const protocol::ModelRecord& last_deployed(const State& s, const protocol::ModelRecord& model) {
   const auto* next = s.models.find(Place::successor, model.name);
-  const bool is_other = next != nullptr && !is_same_deployment(model, *next);
+  const bool is_other = next != nullptr && !is_same_revision(model, *next);
   return is_other ? *next : model;
 }
 

@@ -17,6 +17,7 @@ Place place_of_next(const State& s, const ModelName& name);
 // made again.
 std::optional<Place> place_planned(const State& s, const ModelName& name,
                                    const std::vector<protocol::FileRef>& files, const PlanId& plan);
+bool is_same_revision(const protocol::ModelRecord& a, const protocol::ModelRecord& b);
 // Not of a better plan, which nobody has asked for.
 const protocol::ModelRecord& last_deployed(const State& s, const protocol::ModelRecord& model);
 // It waits for other workers than those that are there.

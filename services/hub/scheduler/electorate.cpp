@@ -114,7 +114,7 @@ partition::Replication replication_of(const State& s, const PlanState& plan,
   const protocol::ModelRecord* next = s.models.find(Place::successor, plan.model);
   const protocol::ModelRecord* model =
       next != nullptr && next->plan == plan.id ? next : s.models.find(plan.model);
-  const bool asks_all = model != nullptr && model->options.all_replicas;
+  const bool asks_all = model != nullptr && model->spec.asks_all_replicas();
   return asks_all ? partition.replication.asking_all() : partition.replication;
 }
 

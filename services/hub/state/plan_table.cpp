@@ -130,7 +130,7 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
   state.json = record.plan_json;
   state.bundles = record.bundles;
   state.policy = planning::policy_for(plan);
-  state.any_zone = record.options.any_zone;
+  state.any_zone = record.spec.any_zone;
   if (state.any_zone) {
     for (auto& partition : plan.partitions) partition.safe_zone = false;
   }
@@ -168,7 +168,7 @@ protocol::ModelRecord to_record(const PlanState& plan) {
   record.name = plan.model;
   record.plan = plan.id;
   record.plan_json = plan.json;
-  record.options.any_zone = plan.any_zone;
+  record.spec.any_zone = plan.any_zone;
   record.bundles = plan.bundles;
   for (const auto& [partition, routes] : plan.routes) {
     if (plan.fused && partition == plan.plan.partitions.back().name) continue;

@@ -43,7 +43,7 @@ struct PlanState {
   std::string json;
   partition::Plan plan;
   planning::Policy policy;
-  bool any_zone = false;  // See protocol::ModelOptions.
+  bool any_zone = false;  // See protocol::ModelSpec.
   std::vector<protocol::BundleRef> bundles;
   std::map<PartitionName, std::vector<protocol::Route>> routes;  // the first is asked first
   std::map<std::string, std::size_t> producer;                   // tensor → partition

@@ -5,6 +5,7 @@
 
 #include "services/hub/storage/format_1.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/old_models.hpp"
 
 namespace hyps::hub {
 
@@ -33,8 +34,8 @@ Status convert_records(store::Store& store, const char* prefix, Convert convert)
 }
 
 Status convert_from_format_1(store::Store& store) {
-  for (const char* prefix : {kModels, kSuccessors, kPlans})
-    HYPS_CHECK(convert_records(store, prefix, format_1::convert_model));
+  HYPS_CHECK(convert_models(store));
+  HYPS_CHECK(convert_records(store, kPlans, format_1::convert_plan));
   HYPS_CHECK(convert_records(store, kWorkers, format_1::convert_worker));
   HYPS_CHECK(convert_records(store, kJobs, format_1::convert_job));
   HYPS_CHECK(store.write({{{kFormat, Blob::copy_of(kPresentFormat)}}, {}, {}}));

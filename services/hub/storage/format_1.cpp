@@ -36,16 +36,17 @@ struct StoredFrame {
     return files;
   }
 
-  // It is the only model of a Snapshot, and marker files state its options.
-  protocol::ModelRecord model() {
+  // It is the only model of a Snapshot.
+  OldModel model() {
     constexpr std::size_t kVersionAndCounts = 16;
     reader.take(kVersionAndCounts);
-    protocol::ModelRecord model;
+    OldModel old;
+    protocol::ModelRecord& model = old.record;
     model.name = ModelName(text());
     model.files = files();
-    model.wanted_plan_json = text();
-    model.wanted_replication = text();
-    model.wanted_objective = text();
+    old.settings.plan_json = text();
+    old.settings.replication = text();
+    old.settings.objective = text();
     model.state = enum_named<protocol::ModelState>(text());
     model.problem = text();
     model.plan = PlanId(text());
@@ -54,10 +55,7 @@ struct StoredFrame {
       model.bundles.push_back({PartitionName(text()), files()});
     for (auto left = u32(); left > 0; --left)
       model.routes.push_back({PartitionName(text()), WorkerId(text()), u64()});
-    model.options.keep_newest = has_file(model.files, "keep-newest");
-    model.options.half_weights = has_file(model.files, "half-weights");
-    model.options.any_zone = has_file(model.files, "any-zone");
-    return model;
+    return old;
   }
 
   // It is a Hello.
@@ -68,6 +66,18 @@ struct StoredFrame {
 
   FrameReader reader;
 };
+
+Result<OldModel> model_from_json(const Blob& record) {
+  HYPS_TRY(auto model, decode_model(record));
+  Json json = parse_json(record.text());
+  const auto text = [&](const char* key) {
+    return json[key].is_string() ? json[key].get<std::string>() : "";
+  };
+  return OldModel{std::move(model),
+                  {json.contains("options") ? dump(json["options"]) : "", text("wanted_plan_json"),
+                   text("wanted_replication"), text("wanted_objective")},
+                  json.contains("spec")};
+}
 
 // A record is a frame, unless that could not express it.
 template <typename Record>
@@ -132,12 +142,20 @@ EventFacts facts_of(const TimelineEvent& event) {
 
 }  // namespace
 
-Result<Blob> convert_model(const Blob& record) {
+Result<OldModel> read_model(const Blob& record) {
+  HYPS_TRY(OldModel old, read(record, &StoredFrame::model, model_from_json));
+  if (!old.is_converted) old.record.waits_for = wait_of(old.record);
+  return old;
+}
+
+Result<Blob> convert_plan(const Blob& record) {
   constexpr std::string_view kPlanMark = "needs hyps 0.6.0\n";
-  HYPS_TRY(auto model, read(record, &StoredFrame::model, decode_model));
-  if (model.plan_json.starts_with(kPlanMark)) model.plan_json.erase(0, kPlanMark.size());
-  if (model.waits_for == protocol::ModelWait::nothing) model.waits_for = wait_of(model);
-  return encode_model(model);
+  HYPS_TRY(OldModel old, read_model(record));
+  if (old.is_converted) return record;
+  protocol::ModelRecord& plan = old.record;
+  if (plan.plan_json.starts_with(kPlanMark)) plan.plan_json.erase(0, kPlanMark.size());
+  HYPS_TRY(plan.spec, protocol::convert_spec({}, old.settings));
+  return encode_model(plan);
 }
 
 Result<Blob> convert_worker(const Blob& record) {

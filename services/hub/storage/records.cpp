@@ -5,10 +5,12 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 #include <sstream>
+#include <stdexcept>
+#include <utility>
 
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
-#include "common/cluster/protocol/model_options_json.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
 
 // What is kept as JSON, by name: a field that is not there has its default, and one that is not
 // known is left alone.
@@ -31,10 +33,17 @@ namespace protocol {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FileRef, name, bytes, digest)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, partition, worker, epoch)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BundleRef, partition, files)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelRecord, name, files, wanted_plan_json,
-                                                wanted_replication, wanted_objective, state,
-                                                problem, plan, plan_json, bundles, routes, options,
-                                                waits_for)
+inline void to_json(nlohmann::json& out, const ModelSpec& spec) {
+  out = parse_json(encode_spec(spec));
+}
+inline void from_json(const nlohmann::json& in, ModelSpec& spec) {
+  auto decoded = decode_spec(dump(in));
+  if (!decoded) throw std::invalid_argument(decoded.error().message);
+  spec = std::move(*decoded);
+}
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelRecord, name, files, spec, state, problem,
+                                                plan, plan_json, bundles, routes, waits_for, origin,
+                                                former_revision)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(WorkerInfo, id, incarnation, memory_bytes, cores,
                                                 safe_zone, isa, arithmetic, max_batch, capabilities)
 // How busy a worker was says nothing after a restart.

@@ -104,7 +104,7 @@ void SpotChecker::maybe_start(const ModelName& name) {
   const auto* model = s_.models.find(name);
   const auto one_in = static_cast<std::uint64_t>(s_.config.spot_check_one_in);
   if (one_in == 0 || model == nullptr || model->plan.empty()) return;
-  if (refusal_reason(s_, name, {}, model->options.durable)) return;
+  if (refusal_reason(s_, name, {}, model->spec.is_durable())) return;
   if (!checks_.due.contains(name) && random_.below(one_in) != 0) return;
   if (checks_.running.contains(name)) {
     checks_.due.insert(name);
@@ -128,7 +128,7 @@ void SpotChecker::maybe_start(const ModelName& name) {
         check.known_image = known.number;
         // Unfused, one check would write as much as dozens of fused jobs.
         const PlanState* plan = s_.plans.find(record->plan);
-        check.is_durable = record->options.durable && (plan == nullptr || !plan->is_uncut());
+        check.is_durable = record->spec.is_durable() && (plan == nullptr || !plan->is_uncut());
         checks_.running[name] = intake_.add_internal_job(std::move(check), *image,
                                                          [this](const JobId& id) { forget(id); });
       });

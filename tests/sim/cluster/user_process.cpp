@@ -11,7 +11,7 @@
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/accelerators.hpp"
 #include "common/cluster/protocol/codec.hpp"
-#include "common/cluster/protocol/model_options.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
 #include "common/plan/partition/regions.hpp"
 #include "model.hpp"
 
@@ -61,7 +61,7 @@ void UserProcess::make_jobs(int count, Milliseconds from, Milliseconds to) {
 }
 
 void UserProcess::on_start() {
-  for (const auto& file : model_files()) upload_.add(file.data);
+  upload_files();
   ClientBus::Handlers handlers;
   handlers.message = [this](const bus::Message& message) { take_message(message); };
   handlers.connected = [this] { say([] { return "is connected"; }); };
@@ -86,15 +86,27 @@ void UserProcess::set_options_for(std::size_t plan) {
 void UserProcess::redeploy(std::size_t plan) {
   set_options_for(plan);
   wanted_plan_json_ = partition::to_json(plans()[plan]);
+  upload_.add(Blob::of(spec_text()));
   deployed_ = false;
   ++request_;
   say([&] { return fmt::format("wants plan {}", plans()[plan].id().text); });
 }
 
+std::string UserProcess::spec_text() const {
+  return protocol::encode_spec({.windows = has_windows_ ? "auto" : "",
+                                .plan_json = wanted_plan_json_,
+                                .replica_mode = world_.asks_all_replicas ? "all" : "majority"});
+}
+
+void UserProcess::upload_files() {
+  for (const auto& file : model_files()) upload_.add(file.data);
+  upload_.add(Blob::of(spec_text()));
+}
+
 void UserProcess::deploy() {
-  protocol::Deploy order{request_, ModelName(kModel), {}, wanted_plan_json_};
+  protocol::Deploy order{request_, ModelName(kModel), {}, spec_text()};
   for (const auto& file : model_files()) order.files.push_back(file.ref);
-  order.options = {.all_replicas = world_.asks_all_replicas, .windows = has_windows_ ? "auto" : ""};
+  order.files.push_back(protocol::spec_file(order.spec));
   (void)bus_->publish({bus::outbox(kSelf), protocol::encode(order), false, {}, {}, {}});
 }
 
@@ -124,7 +136,7 @@ void UserProcess::take_reply(const Blob& frame) {
   const auto* refused = std::get_if<protocol::Refused>(&*message);
   // The hub has dropped the files of a model that it did not get to know: all over again.
   if (refused != nullptr && refused->request == request_) {
-    for (const auto& file : model_files()) upload_.add(file.data);
+    upload_files();
   }
 }
 

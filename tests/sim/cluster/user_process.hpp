@@ -52,6 +52,8 @@ class UserProcess final : public Process {
   void take_event(const std::string& text);
   void take_answer(const bus::Message& message);
   void proceed_with_deploying();
+  [[nodiscard]] std::string spec_text() const;
+  void upload_files();
   void deploy();
   void ask(Job& job);
   void submit(const Job& job);  // in chunks

@@ -63,11 +63,10 @@ void ManagerNode::prepare(const manager::PrepareModel& order) {
   const auto chosen = manager::choose_plan(*site_.graphs.at(order.model), /*has_picture=*/false,
                                            {.model = order.model,
                                             .wanted_plan_json = order.wanted_plan_json,
-                                            .wanted_replication = order.wanted_replication,
                                             .wanted_objective = order.wanted_objective,
                                             .devices = order.devices,
                                             .running = order.running,
-                                            .options = order.options,
+                                            .spec = order.spec,
                                             .deployment = order.deployment});
   if (const auto* failure = std::get_if<manager::BuildFailure>(&chosen))
     return step(manager::PrepareFailed{order.work, failure->cause, failure->message});

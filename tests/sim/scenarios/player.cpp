@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "common/cluster/protocol/codec.hpp"
-#include "common/cluster/protocol/model_options.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
 #include "common/model/zoo/zoo.hpp"
 #include "services/hub/api/worker_answers.hpp"
 #include "tests/sim/cluster/voter_process.hpp"
@@ -137,13 +137,15 @@ class Player {
     auto& graph = zoo[model.text];
     if (!graph) graph = std::make_shared<cnn::Graph>(zoo::make(model.text, 1).value());
     site_.graphs[model] = graph;
-    protocol::Deploy order{1, model, {placeholder("model.onnx")}, {}, {}, line.take("objective")};
-    if (const auto replicas = static_cast<int>(line.take("replicas", 1)); replicas > 1)
-      order.replication =
-          to_json(Replication{Replication::Mode::majority, replicas, replicas / 2 + 1});
-    order.options = {.fixed_objective = !order.objective.empty(),
-                     .all_replicas = line.take("mode") == "all",
-                     .strategy = line.take("strategy")};
+    protocol::ModelSpec spec{.objective = line.take("objective"),
+                             .replicas = static_cast<int>(line.take("replicas", 1))};
+    if (line.take("mode") == "all") spec.replica_mode = "all";
+    if (const std::string strategy = line.take("strategy"); !strategy.empty())
+      spec.strategy = strategy;
+    const std::string text = protocol::encode_spec(spec);
+    const protocol::Deploy order{
+        1, model, {placeholder("model.onnx"), protocol::spec_file(text)}, text};
+    command(protocol::PartPut{order.files[1].digest, text.size(), 0, Blob::copy_of(text)});
     command(protocol::PartPut{order.files[0].digest, kPlaceholder.size(), 0, kPlaceholder});
     command(order);
     for (int seconds = 0; !is_loaded(model); ++seconds) {

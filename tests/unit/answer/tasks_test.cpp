@@ -78,18 +78,13 @@ TEST(Text, ScoresProbabilitiesAndLogitsAlike) {
               ::testing::HasSubstr("steps"));
 }
 
-TEST(NewSettings, NeedRelease040) {
-  EXPECT_TRUE(is_known_to_0_3_0({{}, {}, Task::semantic}));
-  EXPECT_FALSE(is_known_to_0_3_0({{}, {}, Task::embed}));
-  EXPECT_FALSE(is_known_to_0_3_0({{}, {}, Task::text}));
+TEST(MaxDetections, IsWrittenOnlyIfItWasChanged) {
   const auto parsed = [](const std::string& limit) {
     return parse_detector("detector: yolov8\nmax_detections: " + limit, {});
   };
   const Reader usual{{}, parsed("100")->detector};
-  EXPECT_TRUE(is_known_to_0_3_0(usual));
   EXPECT_THAT(to_yaml(usual), ::testing::Not(::testing::HasSubstr("max_detections")));
   const Reader raised{{}, parsed("1000")->detector};
-  EXPECT_FALSE(is_known_to_0_3_0(raised));
   EXPECT_EQ(parse_detector(to_yaml(raised), {})->detector->max_detections, 1000);
   for (const char* limit : {"0", "-1", "1001", "2.5", "many", "[3]", ""}) {
     EXPECT_FALSE(parsed(limit).ok()) << limit;

@@ -188,24 +188,47 @@ TEST(Patches, KeepWhatTheyDoNotName) {
     EXPECT_FALSE((Patch{"camera/door", {{"fps", fps}}}).applied_to(dump(record)));
 }
 
-TEST(DeployedOptions, FollowTheHubRatherThanTheRecord) {
+// Deploys with these options, as far as the hub's reply shows it.
+Deployed deployed_with(const DeployOptions& options, const Model& model = {}) {
+  const protocol::ModelSpec spec = spec_of(options, model);
+  reply::ModelDetails details;
+  details.spec = parse_json(protocol::encode_spec(spec));
+  details.origin = parse_json(origin_of(options, spec));
+  return deployed_as(details).value();
+}
+
+TEST(DeployedOptions, AreThoseThatWereGiven) {
   DeployOptions options;
-  options.cut.memory = "64M";
-  reply::ModelDetails model;
-  model.durability = "none";
-  model.requested = {.objective = "memory",
-                     .replication = {{"mode", "majority"}, {"replicas", 3}, {"quorum", 2}}};
-  correct(options, model);
-  EXPECT_EQ(
-      given_settings(options),
-      (SettingTexts{{"durability", {"none"}}, {"objective", {"memory"}}, {"replicas", {"3"}}}));
+  options.files.model = "hf:a/b";
+  for (const Setting& row : settings_of(options)) {
+    const std::string text = !row.choices.empty() ? row.choices.back()
+                             : row.holds<bool>()  ? "on"
+                                                  : "3";
+    ASSERT_TRUE(row.set(text)) << row.key;
+    const Deployed deployed = deployed_with(options);
+    EXPECT_EQ(given_settings(deployed.options), given_settings(options)) << row.key;
+    EXPECT_TRUE(*deployed.matches(options, {})) << row.key;
+  }
+}
+
+TEST(DeployedOptions, TheOriginRepeatsNoSetting) {
+  DeployOptions options;
+  options.files.model = "hf:a/b";
+  options.files.weights = "half";
+  options.spec.keep = "newest";
+  options.spec.replicas = 3;
+  Model model;
+  model.windows = "3x2";
+  EXPECT_EQ(spec_of(options, model).windows, "3x2");
+  EXPECT_EQ(deployed_with(options, model).origin.arguments,
+            (SettingTexts{{"file", {"hf:a/b"}}, {"windows", {""}}}));
 }
 
 TEST(DeployedOptions, WithoutARecordAnOlderExportKeepsTheReplicas) {
   Deployed deployed;
   deployed.options.files.model = "absent.onnx";
   const DeployOptions exported = deployed.options;
-  deployed.options.replication.replicas = 3;
+  deployed.options.spec.replicas = 3;
   EXPECT_TRUE(*deployed.matches(exported, {"file"}));
   EXPECT_FALSE(*deployed.matches(exported, {"file", "replicas"}));
 }

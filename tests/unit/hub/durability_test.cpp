@@ -34,8 +34,7 @@ TEST_F(Durability, NoneNeedsNoDiskAndSurvivesAWorker) {
 }
 
 TEST_F(Durability, TheModelsSettingSurvivesARestartAndAJobOverridesIt) {
-  const auto files = w.state().models.at(kNet).files;
-  w.request(protocol::Deploy{2, kNet, files, "", "", "", {.durable = false}});
+  const auto files = w.send_deploy(kNet, w.state().models.at(kNet).files, {.durability = "none"});
   w.from_manager(protocol::SetPlan{kNet, files, partition::to_json(w.plan), {}});
   w.route_all();
   pass(500);

@@ -27,7 +27,7 @@ class HubModels : public testing::Test {
     return file;
   }
   void deploy(const std::vector<protocol::FileRef>& files, const std::string& plan_json = {}) {
-    w.request(protocol::Deploy{3, kNet, files, plan_json});
+    w.send_deploy(kNet, files, {.plan_json = plan_json});
   }
   std::string refused() {
     const auto* refusal = last<protocol::Refused>(w.to_client);
@@ -97,6 +97,33 @@ TEST_F(HubModels, SameDeployTwiceChangesNothing) {
   ASSERT_NE(last<protocol::Reply>(w.to_client), nullptr);
   EXPECT_EQ(w.state().models.at(kNet).plan, plan);
   EXPECT_EQ(w.state().models.at(kNet).state, protocol::ModelState::ready);
+}
+
+TEST_F(HubModels, SettingsMustBeThoseOfTheFile) {
+  const auto model = upload("model.onnx", "abc");
+  const std::string spec = R"({"keep": "newest"})";
+  w.request(protocol::Deploy{1, kNet, {model}, spec});
+  w.request(protocol::Deploy{1, kNet, {model, upload("model.json", "{}")}, spec});
+  w.request(protocol::Deploy{1, kNet, {model, upload("model.json", spec)}, ""});
+  w.request(protocol::Deploy{1, kNet, {model, upload("model.json", "[]")}, "[]"});
+  w.send_deploy(kNet, {model}, {.replicas = 4, .quorum = 2});
+  EXPECT_TRUE(w.state().models.empty());
+  w.request(protocol::Deploy{1, kNet, {model, upload("model.json", spec)}, spec});
+  EXPECT_EQ(w.query("model", "net")["keep"], "newest");
+}
+
+TEST_F(HubModels, ASettingChangesTheRevisionAndTheOriginDoesNot) {
+  const auto model = upload("model.onnx", "abc");
+  const auto revision = [&] { return w.query("model", "net")["revision"].get<std::string>(); };
+  w.send_deploy(kNet, {model}, {}, R"({"fingerprint": "a"})");
+  const std::string first = revision();
+  w.send_deploy(kNet, {model}, {}, R"({"fingerprint": "b"})");
+  w.crash_hub();
+  w.start_hub();
+  EXPECT_EQ(revision(), first);
+  EXPECT_EQ(w.query("model", "net")["origin"]["fingerprint"], "b");
+  w.send_deploy(kNet, {model}, {.short_results = true});
+  EXPECT_NE(revision(), first);
 }
 
 TEST_F(HubModels, PlanForOtherFilesIsRefused) {

@@ -28,11 +28,8 @@ class Cameras : public testing::Test {
   }
   // The same network, for cameras.
   void deploy_for_cameras() {
-    auto files = w_.state().models.at(ModelName("net")).files;
-    const std::string text = "newest";
-    files.push_back({"other.txt", text.size(), digest_of(std::string_view(text))});
-    w_.request(protocol::PartPut{files.back().digest, text.size(), 0, Blob::copy_of(text)});
-    w_.request(protocol::Deploy{2, ModelName("net"), files, "", "", "", {.keep_newest = true}});
+    const ModelName net("net");
+    const auto files = w_.send_deploy(net, w_.state().models.at(net).files, {.keep = "newest"});
     w_.from_manager(protocol::SetPlan{ModelName("net"), files, partition::to_json(w_.plan), {}});
     w_.run_dry();
     w_.route_all();

@@ -110,6 +110,26 @@ TEST_F(HubRot, AManagerIsToldAndJobsThatWaitGoOnOnceItIsMadeAgain) {
   EXPECT_EQ(w.answers("job1")[0]["top"], w.expected_top("image"));
 }
 
+// A later release writes another form of bundle for the same plan.
+TEST_F(HubRot, JobsThatWaitGoOnWithABundleOfOtherBytes) {
+  lose_part(file_of("v01"), 0);
+  w.from_worker("w1", protocol::PartGet{file_of("v01").digest, 0});
+  w.infer("job1");
+  w.run_dry();
+  ASSERT_EQ(w.computed("job1", "v01"), 0);
+
+  for (auto& bundle : bundles)
+    bundle.files = {upload("model.onnx", "new " + bundle.partition.text)};
+  w.from_manager(
+      protocol::SetPlan{ModelName("net"), model_files(), partition::to_json(w.plan), bundles});
+  EXPECT_EQ(problem(), "");
+  EXPECT_EQ(w.state().plans.at(w.plan.id()).bundles, bundles);
+  w.settle();
+  ASSERT_EQ(w.answers("job1").size(), 1U);
+  EXPECT_EQ(w.answers("job1")[0]["top"], w.expected_top("image"));
+  EXPECT_EQ(w.computed("job1", "ingest"), 1);
+}
+
 TEST_F(HubRot, AWorkerThatHasItsOwnCopyGoesOn) {
   lose_part(file_of("v01"), 0);
   scrub_all();

@@ -5,8 +5,10 @@
 
 #include "common/base/encoding.hpp"
 #include "common/base/json.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/storage/conversion.hpp"
 #include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
 #include "services/hub/storage/restore.hpp"
 #include "tests/support/memory_store.hpp"
@@ -103,8 +105,9 @@ void expect_all(const Records& records) {
   protocol::ModelRecord model;
   model.name = ModelName("net");
   model.files = files;
-  model.wanted_replication = R"({"mode":"majority"})";
-  model.wanted_objective = "throughput";
+  model.spec.objective = "throughput";
+  model.files.push_back(protocol::spec_file(protocol::encode_spec(model.spec)));
+  model.former_revision = protocol::revision_of(files).hex();
   model.state = protocol::ModelState::ready;
   model.plan = PlanId("net@0badcafe");
   EXPECT_EQ(restored->models, std::vector{model});
@@ -175,6 +178,83 @@ TEST(Stored, models_keep_what_only_their_texts_said) {
   EXPECT_EQ(restored.value().models.at(0).waits_for, protocol::ModelWait::larger_workers);
   EXPECT_EQ(restored->models.at(1).waits_for, protocol::ModelWait::plan);
   EXPECT_EQ(restored->plans.at(0).plan_json, "{}");
+}
+
+// A store of release 0.7.0 with the detector "far" and its second model "near".
+class StoredModels : public testing::Test {
+ protected:
+  using Files = std::vector<FileRef>;
+
+  StoredModels() {
+    near_ = {file("model.onnx", "near"), file("preprocess.yaml", "size: 1\n"),
+             file("reading.yaml", "size: 2\n")};
+    Files far{file("model.onnx", "far"), file("preprocess.yaml", "detector: yolov8\n"),
+              file("regions.json", "{}")};
+    records_["o/deployment/far"] =
+        nlohmann::json{
+            {"settings", {{"file", {"/far.onnx"}}, {"then", {"near"}}, {"keep", {"newest"}}}},
+            {"fingerprint", "print"},
+            {"revision", protocol::revision_of(far).hex()}}
+            .dump();
+    for (const FileRef& one : near_) far.emplace_back(one).name.insert(0, "then1.");
+    far_ = far;
+    add_model("far", far, {{"then", {"near"}}, {"windows", "3x2"}});
+    add_model("near", near_, {{"durable", false}});
+  }
+
+  FileRef file(const std::string& name, const std::string& content) {
+    records_[file_part_key(digest_of(content), 0)] = content;
+    return {name, content.size(), digest_of(content)};
+  }
+  void add_model(const std::string& name, const Files& files, const nlohmann::json& options) {
+    nlohmann::json record{{"name", name}, {"options", options}, {"plan", name + "@1"}};
+    for (const FileRef& one : files) {
+      record["files"].push_back(
+          {{"name", one.name}, {"bytes", one.bytes}, {"digest", one.digest.hex()}});
+    }
+    records_["m/" + name] = record.dump();
+  }
+
+  Records records_;
+  Files near_, far_;
+};
+
+TEST_F(StoredModels, get_one_file_and_keep_their_plans_and_revisions) {
+  const auto store = store_of(records_);
+  const Restored restored = open(*store).value();
+  const protocol::ModelRecord& far = restored.models.at(0);
+  const protocol::ModelRecord& near = restored.models.at(1);
+  const std::string text = protocol::encode_spec({.reading = "size: 2\n", .durability = "none"});
+  const FileRef spec = protocol::spec_file(text);
+  EXPECT_EQ(protocol::encode_spec(near.spec), text);
+  EXPECT_EQ(near.files, (Files{near_[0], spec}));
+  EXPECT_EQ(store->get(file_part_key(spec.digest, 0)).value().text(), text);
+  EXPECT_TRUE(restored.files.at(spec.digest).record.verified);
+  EXPECT_EQ(far.files, (Files{far_[0],
+                              protocol::spec_file(protocol::encode_spec(far.spec)),
+                              far_[3],
+                              {"then1.model.json", spec.bytes, spec.digest}}));
+  EXPECT_EQ(far.spec.validation, "none");
+  EXPECT_EQ(far.plan, PlanId("far@1"));
+  EXPECT_EQ(far.former_revision, protocol::revision_of(far_).hex());
+}
+
+TEST_F(StoredModels, take_their_origin_from_the_deployments_record) {
+  const Restored restored = open(*store_of(records_)).value();
+  EXPECT_EQ(parse_json(restored.models.at(0).origin), parse_json(R"({"fingerprint": "print",
+      "arguments": {"file": ["/far.onnx"], "windows": [""]}})"));
+  EXPECT_EQ(parse_json(restored.models.at(1).origin)["former_reading"], "size: 1\n");
+  EXPECT_TRUE(restored.client_records.empty());
+}
+
+TEST_F(StoredModels, with_damaged_settings_lack_their_file_and_keep_their_plan) {
+  records_[file_part_key(near_[2].digest, 0)] = "size: 3\n";
+  const Restored restored = open(*store_of(records_)).value();
+  const protocol::ModelRecord& near = restored.models.at(1);
+  EXPECT_EQ(near.files.back().name, "model.json");
+  EXPECT_FALSE(restored.files.contains(near.files.back().digest));
+  EXPECT_EQ(near.spec.durability, "none");
+  EXPECT_EQ(near.plan, PlanId("near@1"));
 }
 
 TEST(Stored, jobs_keep_what_only_their_texts_said) {

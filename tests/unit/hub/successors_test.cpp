@@ -101,9 +101,9 @@ TEST_F(Successors, ThatCannotBePlannedLeaveTheModelAlone) {
   EXPECT_EQ(w_.query("model", "net")["state"], "waiting");
 }
 
-TEST_F(Successors, OfTheSameFilesThatCannotBePlannedLeaveTheModelAlone) {
-  const auto files = w_.state().models.at(kNet).files;
-  w_.request(protocol::Deploy{4, kNet, files, "", {}, "throughput"});
+TEST_F(Successors, OfTheSameWeightsThatCannotBePlannedLeaveTheModelAlone) {
+  const auto files =
+      w_.send_deploy(kNet, w_.state().models.at(kNet).files, {.objective = "throughput"});
   const protocol::ModelFailed failed{kNet, files, protocol::ModelWait::nothing, "no"};
   w_.from_manager(failed);
   w_.from_manager(failed);

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
 #include "common/cluster/protocol/version.hpp"
 #include "services/hub/driver/invariants.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -370,16 +371,30 @@ void World::send_to_hub(const std::string& worker, std::vector<Event> events) {
   for (auto& event : events) network.push_back({true, std::move(event), worker, {}, {}});
 }
 
+std::vector<protocol::FileRef> World::send_deploy(const ModelName& name,
+                                                  std::vector<protocol::FileRef> files,
+                                                  const protocol::ModelSpec& spec,
+                                                  const std::string& origin) {
+  std::erase_if(files, [](const auto& file) { return file.name == protocol::kSpecFile; });
+  const std::string text = spec == protocol::ModelSpec() ? "" : protocol::encode_spec(spec);
+  if (!text.empty()) {
+    files.push_back(protocol::spec_file(text));
+    request(protocol::PartPut{files.back().digest, text.size(), 0, Blob::copy_of(text)});
+  }
+  request(protocol::Deploy{3, name, files, text, origin});
+  return files;
+}
+
 void World::deploy() {
   const std::string onnx = "the model";
   const protocol::FileRef file{"model.onnx", onnx.size(), digest_of(std::string_view(onnx))};
   request(protocol::PartPut{file.digest, file.bytes, 0, Blob::copy_of(onnx)});
-  protocol::Deploy order{1, ModelName("net"), {file}, ""};
+  protocol::ModelSpec spec;
   const partition::Partition* voted = partition::first_voted(plan);
-  order.options.all_replicas =
-      voted != nullptr && voted->replication.mode == partition::Replication::Mode::all;
-  request(order);
-  from_manager(protocol::SetPlan{ModelName("net"), {file}, partition::to_json(plan), {}});
+  if (voted != nullptr && voted->replication.mode == partition::Replication::Mode::all)
+    spec.replica_mode = "all";
+  const auto files = send_deploy(ModelName("net"), {file}, spec);
+  from_manager(protocol::SetPlan{ModelName("net"), files, partition::to_json(plan), {}});
   run_dry();
   route_all();
   run_dry();

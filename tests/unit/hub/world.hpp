@@ -61,6 +61,12 @@ class World : bus::Outlet, Rounds::Witness {
   [[nodiscard]] const State& state() const { return rounds_->state(); }
 
   // ---- the others ----
+  // Uploads model.json, unless the settings are the defaults, and deploys it with the other files.
+  // Returns all of them.
+  std::vector<protocol::FileRef> send_deploy(const ModelName& name,
+                                             std::vector<protocol::FileRef> files,
+                                             const protocol::ModelSpec& spec,
+                                             const std::string& origin = {});
   void deploy();  // files, model, plan, routes over the workers
   void add_worker(const std::string& id, bool safe);
   void kill_worker(const std::string& id);  // the broker tells

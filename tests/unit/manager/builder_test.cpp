@@ -53,7 +53,6 @@ class Bands : public ::testing::Test {
     order.wanted_plan_json = wanted_;
     order.devices = {{.id = WorkerId("w1"), .memory_bytes = memory, .safe_zone = true}};
     order.repairs = repairs;
-    order.were = were_;
     const BuildResult result = build(order, std::atomic<bool>(false));
     const auto* built = std::get_if<Built>(&result);
     if (built == nullptr) throw std::runtime_error(std::get<BuildFailure>(result).message);
@@ -63,7 +62,6 @@ class Bands : public ::testing::Test {
   const TemporaryFolder folder_{"hyps-builder"};
   cnn::Graph graph_;
   std::string wanted_;
-  std::vector<protocol::BundleRef> were_;
 };
 
 TEST_F(Bands, AreAddedWhereThereIsRoom) {
@@ -134,26 +132,15 @@ TEST_F(Bands, OfAPlanThatIsRepairedStayAsTheyWere) {
   EXPECT_EQ(partition::to_json(built_for(4 * kPicture, true)), wanted_);
 }
 
-TEST_F(Bands, BundlesNameNoModelButThoseOfEarlierReleasesThatAreMadeAgain) {
+TEST_F(Bands, BundlesNameNoModel) {
   const auto manifest = folder_.path() / "bundles/ingest/manifest.json";
-  const partition::Plan plan = built_for(4 * kPicture);
+  built_for(4 * kPicture);
   const Blob nameless = read_file(manifest, 1U << 20U).value();
   EXPECT_EQ(nameless.text().find("net"), std::string::npos) << nameless.text();
-
-  const auto wanted = partition::plan_from_json(wanted_).value();
-  const auto named = folder_.path() / "named.json";
-  ASSERT_TRUE(
-      bundle::write_manifest(bundle::manifest_of({}, wanted, wanted.partitions.front()), named)
-          .ok());
-  const Blob earlier = read_file(named, 1U << 20U).value();
-  were_ = {
-      {PartitionName("ingest"), {{"manifest.json", earlier.size(), digest_of(earlier.bytes())}}}};
-  built_for(4 * kPicture, true);
-  EXPECT_EQ(read_file(manifest, 1U << 20U).value(), earlier);
 }
 
 // The bytes of a partition's weights, as the manager writes them .
-std::size_t written_weights(const protocol::ModelOptions& options) {
+std::size_t written_weights(const protocol::ModelSpec& spec) {
   const TemporaryFolder folder("hyps-builder");
   cnn::Graph graph;
   graph.inputs = {{"x", cnn::DType::f32, {1, 64}}};
@@ -163,7 +150,7 @@ std::size_t written_weights(const protocol::ModelOptions& options) {
   EXPECT_TRUE(cnn::infer_shapes(graph).ok());
   EXPECT_TRUE(onnx::save(graph, folder.path() / "model.onnx").ok());
   BuildOrder order;
-  order.options = options;
+  order.spec = spec;
   order.model = ModelName("net");
   order.files = folder.path();
   order.bundles = folder.path() / "bundles";
@@ -179,7 +166,7 @@ std::size_t written_weights(const protocol::ModelOptions& options) {
 
 TEST(HalfWeights, AreWrittenAsSuchOnlyWhereAskedFor) {
   EXPECT_EQ(written_weights({}), 64U * 64 * 4) << "whose digests are known to others";
-  EXPECT_EQ(written_weights({.half_weights = true}), 64U * 64 * 2);
+  EXPECT_EQ(written_weights({.weights = "half"}), 64U * 64 * 2);
 }
 
 // The manager leaves fp16 weights unconverted. Slices by row share them; slices by column copy
@@ -196,7 +183,6 @@ TEST(Fp16Bundles, EqualThoseOfTheFullyLoadedModel) {
                  {"Gemm", "rows", {"h", "v"}, {"y"}, {{"transB", std::int64_t{1}}}}};
   ASSERT_TRUE(cnn::infer_shapes(graph).ok());
   ASSERT_TRUE(onnx::save_rounded(graph, folder.path() / "model.onnx").ok());
-  ASSERT_TRUE(write_file(folder.path() / protocol::kHalfWeightsFile, "half").ok());
   graph = onnx::load(folder.path() / "model.onnx").value();
   for (const int slices : {2, 150}) {
     partition::Request request;
@@ -208,6 +194,7 @@ TEST(Fp16Bundles, EqualThoseOfTheFullyLoadedModel) {
     order.bundles = folder.path() / std::to_string(slices);
     order.wanted_plan_json = partition::to_json(plan);
     order.repairs = true;
+    order.spec.weights = "half";
     ASSERT_TRUE(std::holds_alternative<Built>(build(order, std::atomic<bool>(false))));
     for (const auto& part : plan.partitions) {
       if (part.kind != partition::Kind::horizontal) continue;

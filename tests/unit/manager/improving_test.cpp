@@ -189,7 +189,7 @@ TEST_F(ManagerImproving, APlanIsReconsideredOnceForEachNewlyTimedStep) {
 }
 
 TEST_F(ManagerImproving, APlanMadeByHandStays) {
-  world_.model_named("m").wanted_plan_json = partition::to_json(first_);
+  world_.model_named("m").spec.plan_json = partition::to_json(first_);
   join("w2");
   EXPECT_THAT(looks(10 * kCalm), IsEmpty());
 }

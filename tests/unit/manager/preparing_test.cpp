@@ -40,7 +40,8 @@ TEST(ManagerPreparing, DevicesAreAsFastAsTheyTold) {
   World world = with_model();
   prepared(world);
   world.worker_named("w1").pace = {10, 0.5, "laptop", 4};
-  world.model_named("m").wanted_objective = "throughput";
+  world.model_named("m").spec.objective = "throughput";
+  world.model_named("m").files.push_back({protocol::kSpecFile, 1, digest_of("throughput")});
   const auto orders = effects_of<PrepareModel>(world.show());
   ASSERT_EQ(orders.size(), 1U);
   ASSERT_EQ(orders[0].devices.size(), 1U);
@@ -54,7 +55,8 @@ TEST(ManagerPreparing, TheObjectiveWantedIsPlannedForAndAnotherOneIsAnotherPlan)
   World world = with_model();
   EXPECT_EQ(effects_of<PrepareModel>(world.all).at(0).wanted_objective, "latency");
   prepared(world);
-  world.model_named("m").wanted_objective = "throughput";
+  world.model_named("m").spec.objective = "throughput";
+  world.model_named("m").files.push_back({protocol::kSpecFile, 1, digest_of("throughput")});
   const auto orders = effects_of<PrepareModel>(world.show());
   ASSERT_EQ(orders.size(), 1U);
   EXPECT_EQ(orders[0].wanted_objective, "throughput");
@@ -195,7 +197,6 @@ World with_damaged_model() {
   World world;
   world.truth.workers = {worker("w1", 100)};
   const ModelRecord& model = world.deploy_planned(chain("m", 2, 10));
-  world.truth.models[0].wanted_replication = "{}";
   world.start();
   world.settle(world.all);
   world.all.clear();
@@ -208,7 +209,6 @@ TEST(ManagerRepair, BundlesThatAreGoneAreMadeAgainForTheSamePlan) {
   const auto orders = effects_of<PrepareModel>(world.all);
   ASSERT_EQ(orders.size(), 1U);
   EXPECT_EQ(orders[0].wanted_plan_json, world.model_named("m").plan_json);
-  EXPECT_EQ(orders[0].wanted_replication, "") << "the plan has its own";
   const Effects done = world.send(Prepared{work_of(world), orders[0].wanted_plan_json, {}});
   EXPECT_EQ(published<SetPlan>(done).size(), 1U);
   world.show_damaged({});

@@ -53,7 +53,7 @@ class ManagerShell : public ::testing::Test {
     protocol::ModelRecord model;
     model.name = ModelName("small");
     model.state = protocol::ModelState::waiting;
-    model.wanted_plan_json = plan_json;
+    model.spec.plan_json = plan_json;
     for (const fs::path& file : files) model.files.push_back(hub_.add_file(file));
     truth_.models = {model};
   }
@@ -228,7 +228,7 @@ TEST_F(CachedSplitModel, IsNotFetchedAgain) {
   deploy_in_slices(3);
   hub_.add_file(model_digest_, {});
   hub_.show(truth_);
-  EXPECT_EQ(hub_.next<SetPlan>().value().plan_json, truth_.models[0].wanted_plan_json);
+  EXPECT_EQ(hub_.next<SetPlan>().value().plan_json, truth_.models[0].spec.plan_json);
 }
 
 TEST_F(CachedSplitModel, IsDroppedIfItIsDamaged) {
@@ -259,14 +259,13 @@ TEST_F(ManagerShell, AFileThatIsNoModelFailsForGood) {
 }
 
 TEST_F(ManagerShell, ABadPreprocessFileFailsForGood) {
-  auto files = model_files();
-  files.push_back(write_text("preprocess.yaml", "colour: mauve\n"));
-  deploy(files);
+  deploy(model_files());
+  truth_.models[0].spec.reading = "colour: mauve\n";
   start();
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());
   EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
-  EXPECT_THAT(failed->problem, HasSubstr("preprocess.yaml"));
+  EXPECT_THAT(failed->problem, HasSubstr("model.json"));
 }
 
 TEST_F(ManagerShell, TooSmallWorkersMakeItWait) {
@@ -319,9 +318,8 @@ TEST_F(ManagerShell, APlanMadeByHandIsTaken) {
 }
 
 TEST_F(ManagerShell, AModelIsPlannedForTheInputsThatCameWithIt) {
-  auto files = model_files();
-  files.push_back(write_text("inputs.json", R"({"shapes": {"x": [1, 9, 9, 9]}, "constants": {}})"));
-  deploy(files);
+  deploy(model_files());
+  truth_.models[0].spec.shapes = {{"x", {1, 9, 9, 9}}};
   start();
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());

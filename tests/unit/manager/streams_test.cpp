@@ -19,7 +19,7 @@ class Streams : public ::testing::Test {
   std::vector<PrepareModel> report(bool is_streaming) {
     world.all.clear();
     for (ModelRecord& model : world.truth.models) {
-      model.options = options;
+      model.spec = spec;
       world.report_of(model.name.text).is_streaming = is_streaming;
     }
     world.settle(world.show());
@@ -28,7 +28,7 @@ class Streams : public ::testing::Test {
   std::size_t routes() { return world.model_named("m").routes.size(); }
 
   World world;
-  protocol::ModelOptions options;
+  protocol::ModelSpec spec;
 };
 
 TEST_F(Streams, AnUncutNetworkIsCopiedWithoutANewPlan) {
@@ -94,21 +94,21 @@ TEST_F(Streams, ThePlannerLearnsWhereTheHubRuns) {
 }
 
 TEST_F(Streams, AnExplicitObjectiveIsKept) {
-  options.fixed_objective = true;
+  spec.objective = "latency";
   begin(chain("m", 2, 60));
   EXPECT_TRUE(report(true).empty());
   EXPECT_EQ(routes(), 4U);
 }
 
 TEST_F(Streams, ConstraintsApplyWhenTheDevicesChange) {
-  options.strategy = "runs";
+  spec.strategy = "runs";
   begin(chain("m", 2, 60));
-  world.model_named("m").wanted_plan_json = world.model_named("m").plan_json;
+  spec.plan_json = world.model_named("m").plan_json;
   world.truth.workers.push_back(worker("w4", 100));
   report(false);
   const auto orders = effects_of<PrepareModel>(world.pass(60'000));
   ASSERT_EQ(orders.size(), 1U);
-  EXPECT_EQ(orders[0].options.strategy, "runs");
+  EXPECT_EQ(orders[0].spec.strategy, "runs");
 }
 
 TEST(ReturningWorker, GetsItsTileBack) {

@@ -26,6 +26,13 @@ inline std::vector<BundleRef> sample_bundles() {
   return {{PartitionName("v02"), sample_files()}, {PartitionName("v03"), {}}};
 }
 
+// It names every key, so that a new setting changes the samples.
+inline ModelSpec sample_spec() {
+  ModelSpec spec{.precision = "fp16", .replicas = 3};
+  for (const SpecRow& row : rows_of(spec)) spec.guesses += row.key;
+  return spec;
+}
+
 inline std::vector<Message> samples() {
   const TaskKey task = sample_task();
   const ModelName model("net");
@@ -68,19 +75,8 @@ inline std::vector<Message> samples() {
                  {12.5, 4, "9b1c", 4},
                  {0, 12'500'000, 0.001, 2}},
                 {}},
-               {{model,
-                 sample_files(),
-                 "{}",
-                 "[3]",
-                 "throughput",
-                 ModelState::waiting,
-                 "none",
-                 task.plan,
-                 "[]",
-                 sample_bundles(),
-                 sample_routes(),
-                 {.durable = false, .then = {"b"}},
-                 ModelWait::workers},
+               {{model, sample_files(), sample_spec(), ModelState::waiting, "none", task.plan, "[]",
+                 sample_bundles(), sample_routes(), ModelWait::workers},
                 {}},
                {{task.plan, task.partition}},
                {task.plan},
@@ -100,7 +96,7 @@ inline std::vector<Message> samples() {
       Verdict{task, 18, 1, {worker, WorkerId("w2")}, {WorkerId("w3")}, "x differs"},
       Query{15, "job", "j1"},
       Reply{16, R"({"job": "ü"})"},
-      Deploy{13, model, sample_files(), "{}", "{\"replicas\": 3}", "throughput", {.fp16 = true}},
+      Deploy{13, model, sample_files(), encode_spec(sample_spec()), "{}"},
       Remove{14, model},
       Backup{19, "monday"},
       Replay{20, JobId("j1"), JobId("j2")},

@@ -56,8 +56,8 @@ class WorkerBundle : public ::testing::Test {
  protected:
   void SetUp() override {
     for (const partition::Partition& part : plan_.partitions) {
-      const auto status = bundle::write(graph_, plan_, part, {"cat\ndog\nbird\n", ""},
-                                        folder_.path() / part.name.text);
+      const auto status =
+          bundle::write(graph_, plan_, part, {"cat\ndog\nbird\n"}, folder_.path() / part.name.text);
       ASSERT_TRUE(status.ok()) << status.error().message;
     }
   }
@@ -184,9 +184,9 @@ TEST_F(WorkerBundle, BrokenManifestsAreErrors) {
 
 TEST_F(WorkerBundle, ABadPreprocessFileIsRefusedWhenWritten) {
   const auto status = bundle::write(graph_, plan_, plan_.partitions.front(),
-                                    {"", "colour: mauve\n"}, folder_.path() / "bad");
+                                    {"", {.reading = "colour: mauve\n"}}, folder_.path() / "bad");
   ASSERT_FALSE(status.ok());
-  EXPECT_THAT(status.error().message, HasSubstr("preprocess.yaml"));
+  EXPECT_THAT(status.error().message, HasSubstr("model.json"));
 }
 
 TEST_F(WorkerBundle, WithoutLabelsTheReportCounts) {

@@ -186,17 +186,18 @@ TEST_F(Fast, APartUsesFp16AndRepeatsAnOverflowInFp32) {
 
 TEST_F(Fast, ItsFilesAreChecked) {
   const TemporaryFolder folder;
-  EXPECT_FALSE(bundle::read_fast(folder.path(), graph_).value());
-  ASSERT_TRUE(bundle::write_fast({32, quantised({"inner"})}, folder.path()).ok());
+  protocol::ModelSpec spec;
+  EXPECT_FALSE(bundle::read_fast(folder.path(), spec, graph_).value());
+  ASSERT_TRUE(bundle::write_fast({32, quantised({"inner"})}, folder.path(), spec).ok());
   const bundle::Fast read =
-      bundle::read_fast(folder.path(), graph_).value().value_or(bundle::Fast());
+      bundle::read_fast(folder.path(), spec, graph_).value().value_or(bundle::Fast());
   EXPECT_EQ(read.stride, 32);
   EXPECT_EQ(feature_error(run(read.int8.value_or(graph_)), run(quantised({"inner"}))), 0);
-  EXPECT_THAT(bundle::read_fast(folder.path(), small_graph()).error().message,
+  EXPECT_THAT(bundle::read_fast(folder.path(), spec, small_graph()).error().message,
               HasSubstr("another model"));
-  for (const char* text : {"", "[]", "{}", R"({"stride":-1})", R"({"stride":99999999999})"}) {
-    ASSERT_TRUE(write_file(folder.path() / "fast.json", text).ok());
-    EXPECT_FALSE(bundle::read_fast(folder.path(), graph_).ok()) << text;
+  for (const int stride : {-1, 99'999}) {
+    spec.stride = stride;
+    EXPECT_FALSE(bundle::read_fast(folder.path(), spec, graph_).ok()) << stride;
   }
 }
 
