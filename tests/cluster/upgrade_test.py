@@ -156,6 +156,8 @@ class Upgrade(unittest.TestCase):
         status = ask(self.pis[0], "status")
         self.assertEqual((status["release"], status["workers_online"]), (VERSION, len(HOSTS)))
         self.assertEqual((status["jobs_waiting"], status["jobs_failed"]), (0, 0))
+        # This would notice a job whose event was missed. The installation classified one image.
+        self.assertEqual(status["jobs_done"], len(client.results) + 1)
         if control_nodes == 3:
             self.assertTrue(status["control"]["survives_failure"])
         for pi in self.pis:
