@@ -33,7 +33,7 @@ Enum enum_named(std::string_view name) {
 }
 
 // Makes cereal archive an enum as its word. An unknown word makes the frame malformed, so a new one
-// needs a capability.
+// raises the protocol's version.
 template <NamedEnum Enum>
 struct ByName {
   explicit ByName(Enum& member) : value(member) {}

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/blob.hpp"
+#include "common/base/out_of_line.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/cluster/messaging/inbox.hpp"
@@ -130,19 +131,13 @@ struct Tick {
   bool has_backlog = false;  // Messages are waiting for the hub's thread.
 };
 
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Event : std::variant<BusConnected, BusDisconnected, FromPeer, Beat, TensorComing,
                             TensorArrived, InputSent, TensorLost, RelayEnded, UserInput, UserQuery,
                             ForeignMessage, PeerStatus, Persisted, Synced, RecordRead, InputNotSent,
                             PartsRead, PartNotSent, AnswerNotSent, AnswerSent, BackupWritten,
                             PictureShrunk, FrameDropped, DiskFree, SpaceReclaimed, ControlChanged,
                             SessionChanged, BrokerReported, OtherProtocol, Tick> {
-  using variant::variant;
-  Event(const Event& other);
-  Event(Event&& other) noexcept;
-  Event& operator=(const Event& other);
-  Event& operator=(Event&& other) noexcept;
-  ~Event();
+  HYPS_DECLARE_VARIANT(Event)
 };
 
 // ---- effects, to be carried out in order
@@ -235,16 +230,10 @@ struct ShrinkPicture {
 struct ReclaimSpace {};
 using Log = runtime::LogLine;
 
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Effect : std::variant<Send, SendCheckpoint, StartRelay, StopRelay, SendValue,
                              SendStoredValue, StopValues, SendPart, Publish, Persist, Sync,
                              ReadRecord, WriteBackup, ShrinkPicture, ReclaimSpace, Log> {
-  using variant::variant;
-  Effect(const Effect& other);
-  Effect(Effect&& other) noexcept;
-  Effect& operator=(const Effect& other);
-  Effect& operator=(Effect&& other) noexcept;
-  ~Effect();
+  HYPS_DECLARE_VARIANT(Effect)
 };
 
 }  // namespace hyps::hub

@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/base/out_of_line.hpp"
 #include "common/cluster/protocol/messages.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/plan/planning/policy.hpp"
@@ -35,15 +36,9 @@ struct PrepareFailed {
 };
 struct Tick {};
 
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Event
     : std::variant<Connected, Disconnected, HubOnline, Received, Prepared, PrepareFailed, Tick> {
-  using variant::variant;
-  Event(const Event& other);
-  Event(Event&& other) noexcept;
-  Event& operator=(const Event& other);
-  Event& operator=(Event&& other) noexcept;
-  ~Event();
+  HYPS_DECLARE_VARIANT(Event)
 };
 
 // ---- effects ----------------------------------------------------------------------------------
@@ -71,14 +66,8 @@ struct PrepareModel {  // answered by Prepared or PrepareFailed
 };
 using Log = runtime::LogLine;
 
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Effect : std::variant<Publish, PrepareModel, Log> {
-  using variant::variant;
-  Effect(const Effect& other);
-  Effect(Effect&& other) noexcept;
-  Effect& operator=(const Effect& other);
-  Effect& operator=(Effect&& other) noexcept;
-  ~Effect();
+  HYPS_DECLARE_VARIANT(Effect)
 };
 using Effects = std::vector<Effect>;
 

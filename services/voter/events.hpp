@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/base/out_of_line.hpp"
 #include "common/cluster/messaging/inbox.hpp"
 #include "common/cluster/protocol/messages.hpp"
 #include "common/cluster/runtime/log.hpp"
@@ -28,15 +29,9 @@ struct Malformed {  // bytes that are no message
 };
 struct Tick {};  // a few times a second
 
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Event : std::variant<Connected, Disconnected, HubOnline, TensorComing, TensorArrived,
                             TensorLost, Received, Malformed, Tick> {
-  using variant::variant;
-  Event(const Event& other);
-  Event(Event&& other) noexcept;
-  Event& operator=(const Event& other);
-  Event& operator=(Event&& other) noexcept;
-  ~Event();
+  HYPS_DECLARE_VARIANT(Event)
 };
 
 // ---- effects, to be done in order -------------------------------------------------------------
@@ -49,14 +44,8 @@ struct Drop {  // a value on its way that is not wanted: its memory, and what st
 };
 using Log = runtime::LogLine;
 
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Effect : std::variant<Publish, Drop, Log> {
-  using variant::variant;
-  Effect(const Effect& other);
-  Effect(Effect&& other) noexcept;
-  Effect& operator=(const Effect& other);
-  Effect& operator=(Effect&& other) noexcept;
-  ~Effect();
+  HYPS_DECLARE_VARIANT(Effect)
 };
 using Effects = std::vector<Effect>;
 

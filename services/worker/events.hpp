@@ -10,6 +10,7 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/ids.hpp"
+#include "common/base/out_of_line.hpp"
 #include "common/base/time.hpp"
 #include "common/cluster/messaging/inbox.hpp"
 #include "common/cluster/protocol/messages.hpp"
@@ -105,17 +106,11 @@ struct Sent {  // the last chunk is out (or the stream was given up)
 };
 struct Tick {};  // a few times a second
 
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Event
     : std::variant<Connected, Disconnected, HubOnline, TensorComing, TensorArrived, TensorLost,
                    Received, Malformed, Measured, Fetched, FetchFailed, Loaded, LoadFailed,
                    Computed, ComputeFailed, WeightsChanged, Waited, Sent, Tick> {
-  using variant::variant;
-  Event(const Event& other);
-  Event(Event&& other) noexcept;
-  Event& operator=(const Event& other);
-  Event& operator=(Event&& other) noexcept;
-  ~Event();
+  HYPS_DECLARE_VARIANT(Event)
 };
 
 // ---- effects, to be done in order -------------------------------------------------------------
@@ -179,15 +174,9 @@ struct Wait {  // answered by Waited, later where other work comes first; a new 
 };
 using Log = runtime::LogLine;
 
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Effect : std::variant<Publish, Pulse, SendTensor, StopSending, Drop, Fetch, Keep, Load,
                              Unload, Compute, Wait, Log, Retain> {
-  using variant::variant;
-  Effect(const Effect& other);
-  Effect(Effect&& other) noexcept;
-  Effect& operator=(const Effect& other);
-  Effect& operator=(Effect&& other) noexcept;
-  ~Effect();
+  HYPS_DECLARE_VARIANT(Effect)
 };
 using Effects = std::vector<Effect>;
 

@@ -6,6 +6,7 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/ids.hpp"
+#include "common/cluster/protocol/fields.hpp"
 #include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::protocol {
@@ -21,11 +22,7 @@ struct Chunk {
   std::uint64_t raw_bytes = 0;  // 0: data is as it is; else compressed from so many
   // Of the tensor. size() + offset <= total.
   [[nodiscard]] std::uint64_t size() const { return raw_bytes != 0 ? raw_bytes : data.size(); }
-  bool operator==(const Chunk&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(stream, task, epoch, tensor, offset, total, data, raw_bytes);
-  }
+  HYPS_FIELDS(Chunk, stream, task, epoch, tensor, offset, total, data, raw_bytes)
 };
 
 }  // namespace hyps::protocol

@@ -7,6 +7,7 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/ids.hpp"
+#include "common/cluster/protocol/fields.hpp"
 #include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::protocol {
@@ -19,21 +20,13 @@ struct Deploy {
   std::vector<FileRef> files;
   std::string spec;         // The content of the file model.json, or empty if there is none.
   std::string origin = {};  // A ModelOrigin as JSON, which the hub only keeps.
-  bool operator==(const Deploy&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, model, files, spec, origin);
-  }
+  HYPS_FIELDS(Deploy, request, model, files, spec, origin)
 };
 
 struct Remove {  // a model, its plan and files; refused while it has unfinished jobs
   std::uint64_t request = 0;
   ModelName model;
-  bool operator==(const Remove&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, model);
-  }
+  HYPS_FIELDS(Remove, request, model)
 };
 
 // A copy of all that the hub has stored, made while it runs, on the hub's machine: in the folder
@@ -41,11 +34,7 @@ struct Remove {  // a model, its plan and files; refused while it has unfinished
 struct Backup {
   std::uint64_t request = 0;
   std::string name;
-  bool operator==(const Backup&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, name);
-  }
+  HYPS_FIELDS(Backup, request, name)
 };
 
 // The input of a finished job once more, as a new job of the sender's naming, for the job's model.
@@ -54,11 +43,7 @@ struct Replay {
   std::uint64_t request = 0;
   JobId job;
   JobId as;
-  bool operator==(const Replay&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, job, as);
-  }
+  HYPS_FIELDS(Replay, request, job, as)
 };
 
 // Ends an unfinished job, or all of a model's, a thousand at a time: they fail, and say why.
@@ -67,11 +52,7 @@ struct Cancel {
   std::uint64_t request = 0;
   JobId job;        // or
   ModelName model;  // empty
-  bool operator==(const Cancel&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, job, model);
-  }
+  HYPS_FIELDS(Cancel, request, job, model)
 };
 
 // Has a worker's partitions moved to others, until its process starts anew or `undo` comes.
@@ -80,11 +61,7 @@ struct Drain {
   std::uint64_t request = 0;
   WorkerId worker;
   bool undo = false;
-  bool operator==(const Drain&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, worker, undo);
-  }
+  HYPS_FIELDS(Drain, request, worker, undo)
 };
 
 // What `hyps profile` has found out about a worker's device, for whoever plans. Answered by Reply
@@ -94,11 +71,7 @@ struct KeepProfile {
   WorkerId worker;
   std::string profile;  // JSON (common/plan/profile)
   std::string samples;  // CSV, of which it was made
-  bool operator==(const KeepProfile&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, worker, profile, samples);
-  }
+  HYPS_FIELDS(KeepProfile, request, worker, profile, samples)
 };
 
 // An output of a finished job, while its feature maps are kept. Answered by a Chunk stream of the
@@ -107,11 +80,7 @@ struct OutputGet {
   std::uint64_t request = 0;
   JobId job;
   std::string tensor;
-  bool operator==(const OutputGet&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, job, tensor);
-  }
+  HYPS_FIELDS(OutputGet, request, job, tensor)
 };
 
 // A picture as a job, answered on `answer_topic` with the job as correlation data. It travels as
@@ -126,11 +95,8 @@ struct Submit {
   std::string name = {};        // as the user property
   std::string durability = {};  // "full" or "none". Empty stands for the model's setting.
   bool discoverable = true;     // The hub announces the source to Home Assistant.
-  bool operator==(const Submit&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(job, model, source, keep, answer_topic, picture, name, durability, discoverable);
-  }
+  HYPS_FIELDS(Submit, job, model, source, keep, answer_topic, picture, name, durability,
+              discoverable)
 };
 
 // A gateway gives this name to the image of a recheck, and makes it not discoverable.
@@ -142,11 +108,7 @@ struct PutRecord {
   std::uint64_t request = 0;
   std::string key;
   std::string value;
-  bool operator==(const PutRecord&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, key, value);
-  }
+  HYPS_FIELDS(PutRecord, request, key, value)
 };
 
 // Adds a camera's events to the history, and replaces its scene in the same write. The hub
@@ -155,22 +117,14 @@ struct PutEvents {
   struct Event {
     std::string json;  // As in docs/API.md.
     Blob jpeg = {};    // A thumbnail, if the hub stores them.
-    bool operator==(const Event&) const = default;
-    template <typename A>
-    void serialize(A& a) {
-      a(json, jpeg);
-    }
+    HYPS_FIELDS(Event, json, jpeg)
   };
   std::uint64_t request = 0;
   std::string camera;
   std::vector<Event> events;
   std::string
       scene;  // The objects in view, for the camera's next reader. The hub does not read it.
-  bool operator==(const PutEvents&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, camera, events, scene);
-  }
+  HYPS_FIELDS(PutEvents, request, camera, events, scene)
 };
 
 // A gateway has a new frame of a camera, and sends it when the hub replies with FramePermit.
@@ -179,33 +133,21 @@ struct FrameOffer {
   ModelName model;
   std::string source;
   std::uint32_t period_ms = 0;  // A newer frame replaces the offered one this often.
-  bool operator==(const FrameOffer&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(model, source, period_ms);
-  }
+  HYPS_FIELDS(FrameOffer, model, source, period_ms)
 };
 
 // Something moves in front of this camera. The gateway repeats this every second.
 struct CameraUrgent {
   ModelName model;
   std::string source;
-  bool operator==(const CameraUrgent&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(model, source);
-  }
+  HYPS_FIELDS(CameraUrgent, model, source)
 };
 
 struct FramePermit {
   std::string source;
   double idle_share = 0;  // The share of the last seconds in which workers had no task.
   double mean_fps = 0;    // The permits per second of the model's average camera.
-  bool operator==(const FramePermit&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(source, idle_share, mean_fps);
-  }
+  HYPS_FIELDS(FramePermit, source, idle_share, mean_fps)
 };
 
 // The totals of a gateway's cameras, for the hub's status.
@@ -215,11 +157,7 @@ struct CameraReport {
   std::uint32_t skipping = 0;   // The number of cameras whose decoders skip frames.
   std::uint32_t saturated = 0;  // Those of them whose decoders need a whole core.
   WorkerId worker = {};         // The worker that normally shares the gateway's machine.
-  bool operator==(const CameraReport&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(asked_fps, reused_fps, skipping, saturated, worker);
-  }
+  HYPS_FIELDS(CameraReport, asked_fps, reused_fps, skipping, saturated, worker)
 };
 
 // Tells a client that has recently asked for "records" with a revision to ask again.
@@ -240,20 +178,12 @@ struct Query {
   std::uint64_t request = 0;
   std::string what;
   std::string name;
-  bool operator==(const Query&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, what, name);
-  }
+  HYPS_FIELDS(Query, request, what, name)
 };
 struct Reply {
   std::uint64_t request = 0;
   std::string json;
-  bool operator==(const Reply&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, json);
-  }
+  HYPS_FIELDS(Reply, request, json)
 };
 
 }  // namespace hyps::protocol

@@ -6,6 +6,7 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/digest.hpp"
+#include "common/cluster/protocol/fields.hpp"
 
 namespace hyps::protocol {
 
@@ -16,39 +17,23 @@ struct PartPut {  // peer → hub; answered by PartStored or Refused
   std::uint64_t bytes = 0;  // of the whole file
   std::uint64_t offset = 0;
   Blob data;
-  bool operator==(const PartPut&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(file, bytes, offset, data);
-  }
+  HYPS_FIELDS(PartPut, file, bytes, offset, data)
 };
 struct PartStored {
   Digest file;
   std::uint64_t offset = 0;
-  bool operator==(const PartStored&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(file, offset);
-  }
+  HYPS_FIELDS(PartStored, file, offset)
 };
 struct PartGet {  // peer → hub; answered by Part or Refused
   Digest file;
   std::uint64_t offset = 0;
-  bool operator==(const PartGet&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(file, offset);
-  }
+  HYPS_FIELDS(PartGet, file, offset)
 };
 struct Part {
   Digest file;
   std::uint64_t offset = 0;
   Blob data;
-  bool operator==(const Part&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(file, offset, data);
-  }
+  HYPS_FIELDS(Part, file, offset, data)
 };
 struct Refused {              // the answer to a Part*, Deploy, Query that cannot be done
   std::uint64_t request = 0;  // of Deploy, Remove or Query
@@ -56,11 +41,7 @@ struct Refused {              // the answer to a Part*, Deploy, Query that canno
   std::uint64_t offset = 0;
   std::string kind;  // to_string(ErrorKind)
   std::string message;
-  bool operator==(const Refused&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(request, file, offset, kind, message);
-  }
+  HYPS_FIELDS(Refused, request, file, offset, kind, message)
 };
 
 }  // namespace hyps::protocol

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/ids.hpp"
+#include "common/cluster/protocol/fields.hpp"
 #include "common/cluster/protocol/model_spec.hpp"
 #include "common/cluster/protocol/refs.hpp"
 #include "common/cluster/protocol/states.hpp"
@@ -18,21 +19,13 @@ struct Route {
   PartitionName partition;
   WorkerId worker;
   Epoch epoch = 0;
-  bool operator==(const Route&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(partition, worker, epoch);
-  }
+  HYPS_FIELDS(Route, partition, worker, epoch)
 };
 
 struct BundleRef {
   PartitionName partition;
   std::vector<FileRef> files;
-  bool operator==(const BundleRef&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(partition, files);
-  }
+  HYPS_FIELDS(BundleRef, partition, files)
 };
 
 struct ModelRecord {
@@ -49,12 +42,8 @@ struct ModelRecord {
   // The frame omits these two, because only the hub needs them.
   std::string origin = {};           // As in Deploy.
   std::string former_revision = {};  // A converted model keeps it, because saved results name it.
-  bool operator==(const ModelRecord&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(name, files, spec, ByName(state), problem, plan, plan_json, bundles, routes,
-      ByName(waits_for));
-  }
+  HYPS_FIELDS(ModelRecord, name, files, spec, ByName(state), problem, plan, plan_json, bundles,
+              routes, ByName(waits_for))
 };
 
 struct WorkerState {
@@ -66,51 +55,31 @@ struct WorkerState {
   bool refused = false;  // It has come back with another protocol version.
   Pace pace = {};
   Condition condition = {};
-  bool operator==(const WorkerState&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(info, online, known, quarantined, draining, refused, pace, condition);
-  }
+  HYPS_FIELDS(WorkerState, info, online, known, quarantined, draining, refused, pace, condition)
 };
 
 // A partition whose tasks take much longer than they did: a second worker would be of use.
 struct LatePartition {
   PlanId plan;
   PartitionName partition;
-  bool operator==(const LatePartition&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(plan, partition);
-  }
+  HYPS_FIELDS(LatePartition, plan, partition)
 };
 
 struct ManagerHello {  // at each connect; answered by Snapshot
   std::string id;
-  bool operator==(const ManagerHello&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(id);
-  }
+  HYPS_FIELDS(ManagerHello, id)
 };
 // The worker is to hold the plan's whole layers too, because images come from its sources.
 struct SourceWorker {
   PlanId plan;
   WorkerId worker;
-  bool operator==(const SourceWorker&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(plan, worker);
-  }
+  HYPS_FIELDS(SourceWorker, plan, worker)
 };
 // How fast a worker has been with one model.
 struct ModelPace {
   WorkerId worker;
   double gflops = 0;  // of all its cores, while no other program needs them
-  bool operator==(const ModelPace&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(worker, gflops);
-  }
+  HYPS_FIELDS(ModelPace, worker, gflops)
 };
 // The time that a worker takes for a range of the network's nodes, without other load.
 struct StepTime {
@@ -119,31 +88,19 @@ struct StepTime {
   std::uint32_t first_node = 0;
   std::uint32_t end_node = 0;
   double seconds = 0;
-  bool operator==(const StepTime&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(worker, decodes, first_node, end_node, seconds);
-  }
+  HYPS_FIELDS(StepTime, worker, decodes, first_node, end_node, seconds)
 };
 struct MapRatio {
   std::string tensor;
   double ratio = 1;  // The compressed size over the full size.
-  bool operator==(const MapRatio&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(tensor, ratio);
-  }
+  HYPS_FIELDS(MapRatio, tensor, ratio)
 };
 // It has no steps until the model's present plan has finished enough jobs.
 struct ObservedCosts {
   std::uint64_t structure = 0;  // See partition::structure_digest_of.
   std::vector<StepTime> steps;
   std::vector<MapRatio> maps;
-  bool operator==(const ObservedCosts&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(structure, steps, maps);
-  }
+  HYPS_FIELDS(ObservedCosts, structure, steps, maps)
 };
 
 // What the hub has observed of a model since it started.
@@ -154,11 +111,7 @@ struct ModelReport {
   std::vector<ModelPace> paces = {};
   ObservedCosts costs = {};
   std::vector<WorkerId> avoided = {};  // They cannot load it, or keep failing at it.
-  bool operator==(const ModelReport&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(model, is_streaming, picture_bytes, paces, costs, avoided);
-  }
+  HYPS_FIELDS(ModelReport, model, is_streaming, picture_bytes, paces, costs, avoided)
 };
 
 // The hub's own resources. The rates are in bytes per second, and 0 means unknown.
@@ -167,11 +120,7 @@ struct HubInfo {
   double disk_rate = 0;
   std::string machine = {};
   double cores = 0;
-  bool operator==(const HubInfo&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(link_rate, disk_rate, machine, cores);
-  }
+  HYPS_FIELDS(HubInfo, link_rate, disk_rate, machine, cores)
 };
 
 // Everything that a manager has to know. The hub sends it whole, after ManagerHello and after each
@@ -185,11 +134,7 @@ struct Snapshot {
   std::vector<SourceWorker> source_workers = {};
   std::vector<ModelReport> reports = {};
   HubInfo hub = {};
-  bool operator==(const Snapshot&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(version, workers, models, late, damaged, source_workers, reports, hub);
-  }
+  HYPS_FIELDS(Snapshot, version, workers, models, late, damaged, source_workers, reports, hub)
 };
 
 // A plan with its bundles (whose files are in the store already). The hub refuses it if the model's
@@ -199,22 +144,14 @@ struct SetPlan {
   std::vector<FileRef> model_files;
   std::string plan_json;
   std::vector<BundleRef> bundles;
-  bool operator==(const SetPlan&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(model, model_files, plan_json, bundles);
-  }
+  HYPS_FIELDS(SetPlan, model, model_files, plan_json, bundles)
 };
 // All routes of a plan; each carries its epoch, which must rise where the worker changes.
 struct SetRoutes {
   PlanId plan;
   std::vector<Route> routes;
   std::string problem;  // what is missing for the rest; empty: complete
-  bool operator==(const SetRoutes&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(plan, routes, problem);
-  }
+  HYPS_FIELDS(SetRoutes, plan, routes, problem)
 };
 // The model cannot be planned. It has failed for good if it waits for nothing.
 struct ModelFailed {
@@ -222,11 +159,7 @@ struct ModelFailed {
   std::vector<FileRef> model_files;
   ModelWait waits_for = ModelWait::nothing;
   std::string problem;
-  bool operator==(const ModelFailed&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(model, model_files, ByName(waits_for), problem);
-  }
+  HYPS_FIELDS(ModelFailed, model, model_files, ByName(waits_for), problem)
 };
 
 }  // namespace hyps::protocol

@@ -2,10 +2,6 @@
 
 namespace hyps::protocol {
 
-Message::Message(const Message& other) = default;
-Message::Message(Message&& other) noexcept = default;
-Message& Message::operator=(const Message& other) = default;
-Message& Message::operator=(Message&& other) noexcept = default;
-Message::~Message() = default;
+HYPS_DEFINE_VARIANT(Message)
 
 }  // namespace hyps::protocol

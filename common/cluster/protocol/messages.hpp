@@ -5,6 +5,7 @@
 
 #include <variant>
 
+#include "common/base/out_of_line.hpp"
 #include "common/cluster/protocol/chunk.hpp"
 #include "common/cluster/protocol/client.hpp"
 #include "common/cluster/protocol/file_parts.hpp"
@@ -15,7 +16,6 @@
 namespace hyps::protocol {
 
 // The index in this list is the type number on the wire.
-// Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Message
     : std::variant<Hello, Heartbeat, Pace, Condition, TaskDone, TaskFailure, Lacking, SayHello,
                    Assign, TaskAssignment, Forget, Chunk, PartPut, PartStored, PartGet, Part,
@@ -23,12 +23,7 @@ struct Message
                    Ballot, Verdict, Query, Reply, Deploy, Remove, Backup, Replay, Cancel, Drain,
                    KeepProfile, OutputGet, Submit, PutRecord, RecordsChanged, PutEvents, FrameOffer,
                    FramePermit, CameraUrgent, CameraReport> {
-  using variant::variant;
-  Message(const Message& other);
-  Message(Message&& other) noexcept;
-  Message& operator=(const Message& other);
-  Message& operator=(Message&& other) noexcept;
-  ~Message();
+  HYPS_DECLARE_VARIANT(Message)
 };
 
 }  // namespace hyps::protocol

@@ -9,6 +9,7 @@
 
 #include "common/base/digest.hpp"
 #include "common/base/ids.hpp"
+#include "common/cluster/protocol/fields.hpp"
 
 namespace hyps::protocol {
 
@@ -38,11 +39,7 @@ struct TensorRef {
   std::string tensor;
   std::uint64_t bytes = 0;
   Digest digest;
-  bool operator==(const TensorRef&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(tensor, bytes, digest);
-  }
+  HYPS_FIELDS(TensorRef, tensor, bytes, digest)
 };
 
 // What a task is made of: one digest of all its inputs, in the order of its Run.
@@ -53,11 +50,7 @@ struct FileRef {
   std::string name;  // "model.onnx", "weights.bin", "labels.txt", "model.json"
   std::uint64_t bytes = 0;
   Digest digest;
-  bool operator==(const FileRef&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(name, bytes, digest);
-  }
+  HYPS_FIELDS(FileRef, name, bytes, digest)
 };
 
 // Some files are there for their name alone.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/ids.hpp"
+#include "common/cluster/protocol/fields.hpp"
 #include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::protocol {
@@ -14,11 +15,7 @@ namespace hyps::protocol {
 struct VoterHello {
   std::string id;
   bool again = false;
-  bool operator==(const VoterHello&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(id, again);
-  }
+  HYPS_FIELDS(VoterHello, id, again)
 };
 
 struct Vote {
@@ -27,11 +24,7 @@ struct Vote {
   std::string arithmetic;  // replicas that share it must agree in every bit
   bool counts = true;      // false: compared only, not part of the quorum (a worker in quarantine)
   std::vector<TensorRef> outputs;
-  bool operator==(const Vote&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(worker, epoch, arithmetic, counts, outputs);
-  }
+  HYPS_FIELDS(Vote, worker, epoch, arithmetic, counts, outputs)
 };
 
 // What the replicas of a partition have announced so far. The outputs of some, if a Verdict asked
@@ -42,11 +35,7 @@ struct Ballot {
   std::uint32_t quorum = 1;
   std::uint32_t outstanding = 0;  // replicas that may still vote
   std::vector<Vote> votes;
-  bool operator==(const Ballot&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task, number, quorum, outstanding, votes);
-  }
+  HYPS_FIELDS(Ballot, task, number, quorum, outstanding, votes)
 };
 
 struct Verdict {
@@ -59,11 +48,7 @@ struct Verdict {
   std::vector<WorkerId> members;
   std::vector<WorkerId> liars;
   std::string reason;  // for people: what differs, and by how much
-  bool operator==(const Verdict&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task, number, outcome, members, liars, reason);
-  }
+  HYPS_FIELDS(Verdict, task, number, outcome, members, liars, reason)
 };
 
 }  // namespace hyps::protocol

@@ -11,6 +11,7 @@
 #include "common/base/ids.hpp"
 #include "common/cluster/protocol/capabilities.hpp"
 #include "common/cluster/protocol/failure.hpp"
+#include "common/cluster/protocol/fields.hpp"
 #include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::protocol {
@@ -29,11 +30,8 @@ struct WorkerInfo {
   [[nodiscard]] bool can(std::string_view what) const {
     return std::ranges::count(capabilities, what) > 0;
   }
-  bool operator==(const WorkerInfo&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(id, incarnation, memory_bytes, cores, safe_zone, isa, arithmetic, max_batch, capabilities);
-  }
+  HYPS_FIELDS(WorkerInfo, id, incarnation, memory_bytes, cores, safe_zone, isa, arithmetic,
+              max_batch, capabilities)
 };
 
 // The worker's compute speed. It is part of Hello, and is sent alone when it has changed.
@@ -42,11 +40,7 @@ struct Pace {
   double cores = 0;                 // that it may use; a control group may leave it a part of one
   std::string machine;              // who has the same shares its cores; empty: not known
   std::uint32_t machine_cores = 0;  // 0: not known
-  bool operator==(const Pace&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(gflops, cores, machine, machine_cores);
-  }
+  HYPS_FIELDS(Pace, gflops, cores, machine, machine_cores)
 };
 
 // At each connect. The answer is Assign, and the unfinished tasks are sent again.
@@ -54,11 +48,7 @@ struct Hello {
   WorkerInfo info;
   Pace pace = {};
   std::vector<std::string> sources = {};  // Their images are computed on this worker first.
-  bool operator==(const Hello&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(info, pace, sources);
-  }
+  HYPS_FIELDS(Hello, info, pace, sources)
 };
 
 enum class ProblemCode : std::uint8_t {
@@ -81,11 +71,7 @@ struct WorkerProblem {
   std::string message;
   PlanId plan = {};
   PartitionName partition = {};
-  bool operator==(const WorkerProblem&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(ByName(code), message, plan, partition);
-  }
+  HYPS_FIELDS(WorkerProblem, ByName(code), message, plan, partition)
 };
 
 // The worker has found that a loaded weight had changed, and has loaded the partition again.
@@ -94,11 +80,7 @@ struct WeightFault {
   PlanId plan = {};
   PartitionName partition = {};
   std::uint64_t intact_ms_ago = 0;  // The results since then are in doubt.
-  bool operator==(const WeightFault&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(number, plan, partition, intact_ms_ago);
-  }
+  HYPS_FIELDS(WeightFault, number, plan, partition, intact_ms_ago)
 };
 
 // Every second and whenever a partition was loaded or dropped; and every 200 ms on a connection of
@@ -114,11 +96,8 @@ struct Heartbeat {
   // The hub reads these two only on the main connection.
   std::vector<WorkerProblem> problems = {};
   WeightFault fault = {};  // Several heartbeats repeat it, because any may be lost.
-  bool operator==(const Heartbeat&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(incarnation, tasks, loaded, resident_bytes, problem, arriving_rate, problems, fault);
-  }
+  HYPS_FIELDS(Heartbeat, incarnation, tasks, loaded, resident_bytes, problem, arriving_rate,
+              problems, fault)
 };
 
 // If a step's `kept` has this name, its TaskDone also lists each output's secure digest, under the
@@ -133,11 +112,7 @@ struct TaskDone {
   std::uint64_t compute_us = 0;
   std::uint64_t load_us = 0;  // 0: the partition was resident
   Digest made_of;  // digest_of_inputs(Step::inputs); a task may be given again with others
-  bool operator==(const TaskDone&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task, epoch, outputs, compute_us, load_us, made_of);
-  }
+  HYPS_FIELDS(TaskDone, task, epoch, outputs, compute_us, load_us, made_of)
 };
 
 struct TaskFailure {
@@ -150,11 +125,7 @@ struct TaskFailure {
     return code == FailureCode::bad_input || code == FailureCode::no_memory ||
            code == FailureCode::not_finite;
   }
-  bool operator==(const TaskFailure&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task, epoch, ByName(code), message);
-  }
+  HYPS_FIELDS(TaskFailure, task, epoch, ByName(code), message)
 };
 
 // An input that the step of this task calls shared is not here, and no task is about to get it:
@@ -162,11 +133,7 @@ struct TaskFailure {
 struct Lacking {
   TaskKey task;
   Epoch epoch = 0;
-  bool operator==(const Lacking&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task, epoch);
-  }
+  HYPS_FIELDS(Lacking, task, epoch)
 };
 
 // Whenever it has clearly changed: what a worker's link and neighbours leave it, for whoever plans.
@@ -175,11 +142,7 @@ struct Condition {
   std::uint64_t arriving_rate = 0;  // and brings, which the worker sees; likewise
   double round_trip_s = 0;          // to the broker and back; likewise
   double slowdown = 1;              // so many times as long all takes, for other programs run too
-  bool operator==(const Condition&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(sending_rate, arriving_rate, round_trip_s, slowdown);
-  }
+  HYPS_FIELDS(Condition, sending_rate, arriving_rate, round_trip_s, slowdown)
 };
 
 // ---- hub → worker -------------------------------------------------------------------------
@@ -191,11 +154,7 @@ struct AssignedPartition {
   std::uint64_t memory_bytes = 0;
   std::vector<FileRef> files;  // its bundle
   Epoch epoch = 0;             // of this route
-  bool operator==(const AssignedPartition&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(plan, partition, kind, memory_bytes, files, epoch);
-  }
+  HYPS_FIELDS(AssignedPartition, plan, partition, kind, memory_bytes, files, epoch)
 };
 
 // The whole of a worker's work; replaces what it had.
@@ -204,11 +163,7 @@ struct Assign {
   std::vector<AssignedPartition> partitions;
   // The last partitions are reserves. They rarely run, and so get only the memory that is left.
   std::uint32_t reserves = 0;
-  bool operator==(const Assign&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(incarnation, partitions, reserves);
-  }
+  HYPS_FIELDS(Assign, incarnation, partitions, reserves)
 };
 
 // Consecutive tasks of a job for one worker (FORMAT.md, "Task assignments").
@@ -224,28 +179,16 @@ struct TaskAssignment {
     std::vector<std::string> kept = {};    // Outputs that do not return.
 
     [[nodiscard]] bool is_chained() const { return inputs.empty() && !shared.empty(); }
-    bool operator==(const Step&) const = default;
-    template <typename A>
-    void serialize(A& a) {
-      a(task, epoch, inputs, digests_only, shared, kept);
-    }
+    HYPS_FIELDS(Step, task, epoch, inputs, digests_only, shared, kept)
   };
   std::vector<Step> steps;
-  bool operator==(const TaskAssignment&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(steps);
-  }
+  HYPS_FIELDS(TaskAssignment, steps)
 };
 
 // The hub has the results (or wants them no more): forget the task.
 struct Forget {
   TaskKey task;
-  bool operator==(const Forget&) const = default;
-  template <typename A>
-  void serialize(A& a) {
-    a(task);
-  }
+  HYPS_FIELDS(Forget, task)
 };
 
 // Answered by Hello: a heartbeat came from a process that is not known to be there.
