@@ -57,7 +57,7 @@ void Core::begin_session() {
 void Core::say_hello() {
   last_hello_ = c_.now;
   c_.hub.accept_any_version();
-  c_.publish(protocol::ManagerHello{c_.config.id});
+  c_.publish(protocol::ServiceHello{c_.config.id});
 }
 
 void Core::reconcile() {

@@ -76,7 +76,7 @@ void Core::begin_session() {
 
 void Core::say_hello(bool again) {
   last_hello_ = now_.steady;
-  effects_.emplace_back(Publish{protocol::VoterHello{config_.id, again}});
+  effects_.emplace_back(Publish{protocol::ServiceHello{config_.id, again}});
 }
 
 void Core::forget_all() { waiting_.clear(); }

@@ -359,12 +359,10 @@ void Core::send_results(const TaskKey& key, Task& task) {
   if (!connected_) return;  // Connected sends them
   protocol::TaskDone done{
       key, task.epoch, {}, task.compute_us, task.load_us, protocol::digest_of_inputs(task.wanted)};
-  for (const Output& output : task.outputs) done.outputs.push_back(output.ref);
-  if (std::ranges::count(task.kept, protocol::kSecureDigests) > 0) {
-    for (const auto& [ref, data] : task.outputs) {
-      done.outputs.push_back({std::string(protocol::kSecureDigests) + ref.tensor, 0,
-                              seal::secure_digest_of(data.bytes())});
-    }
+  for (const auto& [ref, data] : task.outputs) {
+    done.outputs.push_back(ref);
+    if (task.wants_secure_digests)
+      done.secure_digests.push_back(seal::secure_digest_of(data.bytes()));
   }
   publish(std::move(done));
   if (task.digests_only) return;

@@ -81,13 +81,14 @@ Status serve(const worker::Options& options) {
                      {"broker", fmt::format("{}:{}", options.broker.host, options.broker.port)}});
   HYPS_TRY(auto links, service::make_links("worker", options.id, options.broker));
   accelerators::Host* host = nullptr;
-  shell_config.on_record = [&host](const protocol::PutRecord& record) { host->take(record); };
+  shell_config.on_orders = [&host](const auto& orders) { host->follow(orders); };
+  shell_config.on_sample = [&host](const auto& sample) { host->take(sample); };
   shell_config.on_hub_lost = [&host] { host->follow({}); };
   worker::Shell shell(std::move(shell_config), std::move(links.bus), std::move(links.pulse),
                       std::move(engine));
   accelerators::Host hosting(
       {options.broker, std::filesystem::path(options.cache_dir) / "accelerators",
-       [&shell](protocol::PutRecord record) { shell.send(std::move(record)); }});
+       [&shell](const protocol::AcceleratorReport& report) { shell.send(report); }});
   host = &hosting;
   return shell.run(runtime::stop_requested());
 }

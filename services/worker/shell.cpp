@@ -103,8 +103,10 @@ void Shell::handle(Result<protocol::Message> message) {
     return_part(wanted->file, wanted->offset);
   } else if (const auto* stored = std::get_if<protocol::PartStored>(&*message)) {
     return_part(stored->file, stored->offset + protocol::kPartBytes);
-  } else if (std::holds_alternative<protocol::PutRecord>(*message) && options_.on_record) {
-    options_.on_record(std::get<protocol::PutRecord>(*message));
+  } else if (const auto* orders = std::get_if<protocol::AcceleratorOrders>(&*message)) {
+    options_.on_orders(*orders);
+  } else if (const auto* sample = std::get_if<protocol::AcceleratorSample>(&*message)) {
+    options_.on_sample(*sample);
   } else {
     step(Received{std::move(*message)});
   }

@@ -30,7 +30,8 @@ struct ShellOptions {
   std::string compression = "auto";              // of results: auto, on, off
   std::function<protocol::Pace()> measure = {};  // how fast this machine is now
   // These serve accelerators, and are called on the shell's thread.
-  std::function<void(const protocol::PutRecord&)> on_record = {};
+  std::function<void(const protocol::AcceleratorOrders&)> on_orders = [](const auto&) {};
+  std::function<void(const protocol::AcceleratorSample&)> on_sample = [](const auto&) {};
   std::function<void()> on_hub_lost = [] {};  // The connection has ended, or another hub has come.
   bool greets_new_hub = true;
   engine::FileReader read_sensor = this_system().read;

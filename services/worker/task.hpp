@@ -39,9 +39,10 @@ struct Task {
   std::map<std::string, Input> inputs;      // verified once its step is here
   std::set<std::string> shared;             // come with another task of the job, as its step says
   std::vector<std::string> kept;  // Outputs that its last step says to keep and not to send.
-  Milliseconds progress{0};       // the last time something came
-  bool assigned_once = false;     // its partition was here while the task was
-  int overtaken = 0;              // by tasks whose partition was loaded
+  bool wants_secure_digests = false;
+  Milliseconds progress{0};    // the last time something came
+  bool assigned_once = false;  // its partition was here while the task was
+  int overtaken = 0;           // by tasks whose partition was loaded
   Loan loan = Loan::none;
   std::vector<Output> outputs;
   std::uint64_t compute_us = 0;

@@ -109,6 +109,7 @@ Tasks::Outcome Tasks::on_step(const Step& step, Milliseconds now) {
     task->epoch = step.epoch;
     task->digests_only = step.digests_only;
     task->kept = step.kept;
+    task->wants_secure_digests = step.wants_secure_digests;
     if (task->state != TaskState::receiving) return Outcome::known;
     task->shared.insert(step.shared.begin(), step.shared.end());
     take_shared(tasks_, step.task, *task);
@@ -124,6 +125,7 @@ Tasks::Outcome Tasks::take_step(Task& task, const Step& step, Milliseconds now) 
   task.has_run = true;
   task.digests_only = step.digests_only;
   task.kept = step.kept;
+  task.wants_secure_digests = step.wants_secure_digests;
   task.wanted = step.inputs;
   task.progress = now;
   counters_.mismatched += std::erase_if(task.inputs, [&](const auto& input) {

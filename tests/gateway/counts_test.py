@@ -17,7 +17,7 @@ def put_events_frame(events):
     """See common/cluster/protocol/FORMAT.md."""
     checksum = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
     checksum.restype = ctypes.c_uint64
-    body = struct.pack("<BBQII", 2, 38, 1, 0, len(events))
+    body = struct.pack("<BBQII", 2, 37, 1, 0, len(events))
     for text in map(json.dumps, events):
         body += struct.pack(f"<I{len(text)}sI", len(text), text.encode(), 0)
     body += bytes(4)

@@ -1,14 +1,12 @@
-// Other people's inference servers (FORMAT.md, "Accelerators"). The hub and the workers exchange
-// these values as JSON in PutRecord.
+// Other people's inference servers (FORMAT.md, "Accelerators").
 #pragma once
 
-#include <array>
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "common/base/blob.hpp"
 #include "common/base/result.hpp"
-#include "common/cluster/protocol/client.hpp"
+#include "common/cluster/protocol/fields.hpp"
 #include "common/cluster/protocol/states.hpp"
 
 namespace hyps::protocol {
@@ -25,7 +23,7 @@ struct Accelerator {
   std::string known = {};  // The path from which its known image was read, if it has one.
   std::string fault = {};  // What `hyps chaos` simulates: kill, pause or slow.
   int percent = 100;       // Its speed while it is slow.
-  bool operator==(const Accelerator&) const = default;
+  HYPS_FIELDS(Accelerator, name, address, model, known, fault, percent)
 };
 std::string to_text(const Accelerator& accelerator);
 // Errors: invalid.
@@ -46,11 +44,12 @@ struct AcceleratorOrder {
   Accelerator accelerator;
   std::string deployment;  // It changes with the model's files.
   bool is_host = false;
-  bool operator==(const AcceleratorOrder&) const = default;
+  HYPS_FIELDS(AcceleratorOrder, accelerator, deployment, is_host)
 };
-using AcceleratorOrders = std::vector<AcceleratorOrder>;
-PutRecord to_record(const AcceleratorOrders& orders);
-std::optional<AcceleratorOrders> orders_in(const PutRecord& record);
+struct AcceleratorOrders {
+  std::vector<AcceleratorOrder> all;
+  HYPS_FIELDS(AcceleratorOrders, all)
+};
 
 // A worker that has reached the server, but is not its host, reports `starting`.
 struct AcceleratorReport {
@@ -59,21 +58,18 @@ struct AcceleratorReport {
   std::string problem = {};
   std::string format = {};  // The tensor format that the server gets.
   std::string advice = {};
-  double test_ms = 0;  // How long its latest test took. Hosts before 0.6.0 do not say.
-  bool operator==(const AcceleratorReport&) const = default;
+  double test_ms = 0;  // How long its latest test took.
+  HYPS_FIELDS(AcceleratorReport, name, ByName(state), problem, format, advice, test_ms)
 };
-PutRecord to_record(const AcceleratorReport& report);
-std::optional<AcceleratorReport> report_in(const PutRecord& record);
 
 // An image and a CPU worker's result for it.
 struct AcceleratorSample {
   std::string name;
   Blob image;
-  std::optional<std::array<int, 4>> region = {};  // x, y, width and height.
+  std::vector<int> region = {};  // It is empty, or x, y, width and height.
   std::string result = {};
   bool is_known = false;  // The operator has supplied the image.
+  HYPS_FIELDS(AcceleratorSample, name, image, region, result, is_known)
 };
-PutRecord to_record(const AcceleratorSample& sample);
-std::optional<AcceleratorSample> sample_in(const PutRecord& record);
 
 }  // namespace hyps::protocol

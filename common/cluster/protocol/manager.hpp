@@ -65,9 +65,12 @@ struct LatePartition {
   HYPS_FIELDS(LatePartition, plan, partition)
 };
 
-struct ManagerHello {  // at each connect; answered by Snapshot
+// A manager or a voter sends it at each connect, and repeats it in case it was lost. A manager gets
+// a Snapshot. A voter gets every open Ballot, unless it only repeats itself.
+struct ServiceHello {
   std::string id;
-  HYPS_FIELDS(ManagerHello, id)
+  bool again = false;
+  HYPS_FIELDS(ServiceHello, id, again)
 };
 // The worker is to hold the plan's whole layers too, because images come from its sources.
 struct SourceWorker {
@@ -123,7 +126,7 @@ struct HubInfo {
   HYPS_FIELDS(HubInfo, link_rate, disk_rate, machine, cores)
 };
 
-// Everything that a manager has to know. The hub sends it whole, after ManagerHello and after each
+// Everything that a manager has to know. The hub sends it whole, after ServiceHello and after each
 // change of a worker or model. Its version rises.
 struct Snapshot {
   std::uint64_t version = 0;

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "common/base/out_of_line.hpp"
+#include "common/cluster/protocol/accelerators.hpp"
 #include "common/cluster/protocol/chunk.hpp"
 #include "common/cluster/protocol/client.hpp"
 #include "common/cluster/protocol/file_parts.hpp"
@@ -19,10 +20,11 @@ namespace hyps::protocol {
 struct Message
     : std::variant<Hello, Heartbeat, Pace, Condition, TaskDone, TaskFailure, Lacking, SayHello,
                    Assign, TaskAssignment, Forget, Chunk, PartPut, PartStored, PartGet, Part,
-                   Refused, ManagerHello, Snapshot, SetPlan, SetRoutes, ModelFailed, VoterHello,
-                   Ballot, Verdict, Query, Reply, Deploy, Remove, Backup, Replay, Cancel, Drain,
+                   Refused, ServiceHello, Snapshot, SetPlan, SetRoutes, ModelFailed, Ballot,
+                   Verdict, Query, Reply, Deploy, Remove, Backup, Replay, Cancel, Drain,
                    KeepProfile, OutputGet, Submit, PutRecord, RecordsChanged, PutEvents, FrameOffer,
-                   FramePermit, CameraUrgent, CameraReport> {
+                   FramePermit, CameraUrgent, CameraReport, AcceleratorOrders, AcceleratorReport,
+                   AcceleratorSample> {
   HYPS_DECLARE_VARIANT(Message)
 };
 

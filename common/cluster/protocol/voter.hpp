@@ -11,13 +11,6 @@
 
 namespace hyps::protocol {
 
-// At each connect, answered by every Ballot that is open; and now and then, in case that was lost.
-struct VoterHello {
-  std::string id;
-  bool again = false;
-  HYPS_FIELDS(VoterHello, id, again)
-};
-
 struct Vote {
   WorkerId worker;
   Epoch epoch = 0;         // names this replica in Chunk streams of its outputs

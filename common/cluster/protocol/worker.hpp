@@ -100,10 +100,6 @@ struct Heartbeat {
               problems, fault)
 };
 
-// If a step's `kept` has this name, its TaskDone also lists each output's secure digest, under the
-// output's name with this prefix (FORMAT.md, "Task assignments").
-inline constexpr std::string_view kSecureDigests = "@secure/";
-
 // The outputs travel as Chunk streams of the same task; order between them and this is free.
 struct TaskDone {
   TaskKey task;
@@ -112,7 +108,8 @@ struct TaskDone {
   std::uint64_t compute_us = 0;
   std::uint64_t load_us = 0;  // 0: the partition was resident
   Digest made_of;  // digest_of_inputs(Step::inputs); a task may be given again with others
-  HYPS_FIELDS(TaskDone, task, epoch, outputs, compute_us, load_us, made_of)
+  std::vector<Digest> secure_digests = {};  // One for each output, if the step asks for them.
+  HYPS_FIELDS(TaskDone, task, epoch, outputs, compute_us, load_us, made_of, secure_digests)
 };
 
 struct TaskFailure {
@@ -177,9 +174,10 @@ struct TaskAssignment {
     bool digests_only = false;  // No output returns until the step is assigned without this.
     std::vector<std::string> shared = {};  // Inputs that the worker has, and that are not sent.
     std::vector<std::string> kept = {};    // Outputs that do not return.
+    bool wants_secure_digests = false;     // Each is the first 128 bits of an output's SHA-256.
 
     [[nodiscard]] bool is_chained() const { return inputs.empty() && !shared.empty(); }
-    HYPS_FIELDS(Step, task, epoch, inputs, digests_only, shared, kept)
+    HYPS_FIELDS(Step, task, epoch, inputs, digests_only, shared, kept, wants_secure_digests)
   };
   std::vector<Step> steps;
   HYPS_FIELDS(TaskAssignment, steps)

@@ -42,17 +42,6 @@ bool are_the_outputs(const partition::Partition& partition,
          });
 }
 
-std::map<std::string, Digest> take_secure_digests(protocol::TaskDone& done) {
-  std::map<std::string, Digest> digests;
-  std::erase_if(done.outputs, [&](const protocol::TensorRef& ref) {
-    const bool is_digest = ref.tensor.starts_with(protocol::kSecureDigests);
-    if (is_digest && digests.size() < done.outputs.size() / 2)
-      digests[ref.tensor.substr(protocol::kSecureDigests.size())] = ref.digest;
-    return is_digest;
-  });
-  return digests;
-}
-
 std::vector<CheckpointNote> checkpoint_notes(const Task& task) {
   std::vector<CheckpointNote> notes;
   for (const protocol::TensorRef& ref : task.attempts().front().done->outputs) {
@@ -109,8 +98,7 @@ Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecy
       accelerators_(accelerators),
       second_tries_(second_tries) {}
 
-void Collector::on_task_done(const WorkerId& worker, protocol::TaskDone done) {
-  auto secure_digests = take_secure_digests(done);
+void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& done) {
   update_costs(worker, done);
   Task* task = jobs_.find_task(done.task);
   if (Attempt* chained = find_chained(task, worker, done.epoch)) {
@@ -121,8 +109,7 @@ void Collector::on_task_done(const WorkerId& worker, protocol::TaskDone done) {
   if (attempt == nullptr) {
     const Attempt* replica = s_.ballots.find_replica(done.task, worker);
     const bool is_new = replica != nullptr && replica->is_awaited();
-    if (!voting_.on_vote(worker, done, std::move(secure_digests)))
-      return drop_stale(worker, done.task);
+    if (!voting_.on_vote(worker, done)) return drop_stale(worker, done.task);
     return is_new ? plans_.count_own_run(done.task, worker) : void();
   }
   if (done.made_of != attempt->made_of) {

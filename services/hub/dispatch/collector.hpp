@@ -13,7 +13,7 @@ class Collector : Rules {
             Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting,
             Accelerators& accelerators, SecondTries& second_tries);
 
-  void on_task_done(const WorkerId& worker, protocol::TaskDone done);
+  void on_task_done(const WorkerId& worker, const protocol::TaskDone& done);
   void on_verdict(const protocol::Verdict& verdict);
   void on_task_failed(const WorkerId& worker, protocol::TaskFailure failed);
   void on_tensor(const WorkerId& worker, const bus::Arrival& arrival);

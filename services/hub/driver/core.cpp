@@ -53,9 +53,8 @@ struct FromWorker {
     path.membership.on_hello(id, m);
     path.accelerators.on_hello(id);
   }
-  void operator()(const protocol::PutRecord& m) const {
-    const auto report = protocol::report_in(m);
-    report ? path.accelerators.on_report(id, *report) : drop(s, peer);
+  void operator()(const protocol::AcceleratorReport& m) const {
+    path.accelerators.on_report(id, m);
   }
   void operator()(const protocol::Pace& m) const { path.membership.on_pace(id, m); }
   void operator()(const protocol::Condition& m) const { on_condition(s, id, m); }
@@ -127,7 +126,7 @@ struct FromClient {
   void operator()(const protocol::Backup& m) const { api.backups.begin(peer, m); }
   void operator()(const protocol::PartPut& m) const { on_part_put(s, peer, m); }
   void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
-  void operator()(const protocol::ManagerHello&) const {
+  void operator()(const protocol::ServiceHello&) const {
     if (!is_manager()) return drop(s, peer);
     on_manager_hello(s, peer);
   }
@@ -154,7 +153,7 @@ struct FromVoter {
   JobPath& path;
   const Peer& peer;
   State& s = path.state;
-  void operator()(const protocol::VoterHello& m) const {
+  void operator()(const protocol::ServiceHello& m) const {
     path.voting.on_voter_hello(peer, m.again);
   }
   void operator()(const protocol::Verdict& m) const { path.collector.on_verdict(m); }

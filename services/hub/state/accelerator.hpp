@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "common/base/ids.hpp"
 #include "common/base/time.hpp"
 #include "common/cluster/protocol/accelerators.hpp"
 #include "services/hub/tuning.hpp"

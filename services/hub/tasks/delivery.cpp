@@ -95,8 +95,7 @@ void Delivery::send(const Task& task, Attempt& attempt, Inputs inputs, bool dige
                     std::vector<Step> followers) {
   Step step{task.key(), attempt.epoch, task.inputs(), digests_only};
   step.kept.assign(attempt.kept.begin(), attempt.kept.end());
-  if (digests_only && attempt.gives_secure_digests)
-    step.kept.emplace_back(protocol::kSecureDigests);
+  step.wants_secure_digests = digests_only && attempt.gives_secure_digests;
   const auto relayed =
       inputs == Inputs::missing ? take_relays(task, attempt) : std::set<std::string>();
   if (inputs != Inputs::none) attempt.shares = false;

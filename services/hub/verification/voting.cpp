@@ -151,8 +151,7 @@ void Voting::mark_late_replicas() {
   }
 }
 
-bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done,
-                     std::map<std::string, Digest> secure_digests) {
+bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done) {
   Attempt* replica = ballots_.find_replica(done.task, worker);
   if (replica == nullptr || replica->epoch != done.epoch) return false;
   Ballot& ballot = *ballots_.find(done.task);
@@ -167,7 +166,9 @@ bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done,
   }
   if (!replica->failure.empty()) return false;
   replica->report(done, s_.now.steady);
-  replica->secure_digests = std::move(secure_digests);
+  replica->secure_digests.clear();
+  for (std::size_t i = 0; i < std::min(done.outputs.size(), done.secure_digests.size()); ++i)
+    replica->secure_digests[done.outputs[i].tensor] = done.secure_digests[i];
   attempts_.count_success(done.task, worker);
   ballot.rejections.erase(worker);
   if (const Worker* known = workers_.find(worker)) replica->arithmetic = known->info.arithmetic;

@@ -21,8 +21,7 @@ class Voting : Rules {
   bool add_replicas(Task& task);
   void mark_late_replicas();
   // Returns false if the worker has no vote on this task.
-  bool on_vote(const WorkerId& worker, const protocol::TaskDone& done,
-               std::map<std::string, Digest> secure_digests);
+  bool on_vote(const WorkerId& worker, const protocol::TaskDone& done);
   // Returns false, and withdraws the replica, if its output has a forged digest.
   bool is_authentic(const WorkerId& worker, const bus::Arrival& arrival);
   // The job fails only if a quorum finds the input invalid. REQUIRES: the worker is a replica.

@@ -16,6 +16,8 @@ using protocol::AcceleratorState;
 constexpr Milliseconds kElectionTime{200};  // For the other workers to reach the server too.
 constexpr Milliseconds kReportTimeout{15'000};
 constexpr Milliseconds kOrderPeriod{2000};
+constexpr std::size_t kMaxReportedText = 300;
+constexpr double kMaxTestMs = 1e6;
 constexpr Milliseconds kIdleTime{2000};
 constexpr Milliseconds kKnownRetry{10'000};
 // While it does not serve, the CPUs compute everything anyway, so samples cost nothing.
@@ -131,7 +133,10 @@ void Accelerators::on_hello(const WorkerId& worker) {
   }
 }
 
-void Accelerators::on_report(const WorkerId& worker, const protocol::AcceleratorReport& report) {
+void Accelerators::on_report(const WorkerId& worker, protocol::AcceleratorReport report) {
+  for (std::string* text : {&report.problem, &report.format, &report.advice})
+    text->resize(std::min(text->size(), kMaxReportedText));
+  report.test_ms = report.test_ms > 0 ? std::min(report.test_ms, kMaxTestMs) : 0;
   const Worker* reporter = workers_.find(worker);
   Accelerator* accelerator = lookup(accelerators_, WorkerId(report.name));
   if (reporter == nullptr || !may_host(*reporter)) return;
@@ -219,15 +224,15 @@ void Accelerators::send_orders() {
     for (const auto& [name, one] : accelerators_) {
       if (!may_host(worker) || one.deployment.empty() || (!one.host.empty() && one.host != id))
         continue;
-      orders.push_back({one.definition, one.deployment, one.host == id});
+      orders.all.push_back({one.definition, one.deployment, one.host == id});
     }
     const Sent* sent = lookup(sent_, id);
     const bool is_current =
         sent != nullptr && sent->orders == orders && s_.now.steady - sent->at < kOrderPeriod;
-    if (is_current || (sent == nullptr && orders.empty())) continue;
-    io_.send_worker(id, to_record(orders));
+    if (is_current || (sent == nullptr && orders.all.empty())) continue;
+    io_.send_worker(id, orders);
     sent_[id] = {orders, s_.now.steady};
-    if (orders.empty()) sent_.erase(id);
+    if (orders.all.empty()) sent_.erase(id);
   }
 }
 
@@ -330,7 +335,7 @@ void Accelerators::send_sample(Accelerator& accelerator, const Task& task, const
                   const Worker* worker = workers_.find(host);
                   if (!image || worker == nullptr || !may_host(*worker)) return;
                   one.image = *image;
-                  io_.send_worker(host, to_record(one));
+                  io_.send_worker(host, one);
                 });
   };
   if (!number) return send(std::move(sample));

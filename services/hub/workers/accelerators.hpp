@@ -18,7 +18,7 @@ class Accelerators : Rules {
   // Takes the definitions from the clients' records.
   void define(const std::map<std::string, std::string>& records);
   void put_known_image(const Peer& peer, const protocol::PutRecord& put);
-  void on_report(const WorkerId& worker, const protocol::AcceleratorReport& report);
+  void on_report(const WorkerId& worker, protocol::AcceleratorReport report);
   // The worker has started, or has a new connection or a new hub, and so has dropped its orders.
   void on_hello(const WorkerId& worker);
   // A worker's output is about to be stored.

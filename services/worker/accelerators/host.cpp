@@ -53,7 +53,7 @@ class Host::Station {
  public:
   explicit Station(const Options& options) : options_(options) {
     exchange_.report = [this](const protocol::AcceleratorReport& report) {
-      if (!is_interrupted_) options_.send(to_record(report));
+      if (!is_interrupted_) options_.send(report);
     };
     thread_ = std::thread([this] { run(); });
   }
@@ -155,22 +155,19 @@ Host::~Host() = default;
 
 void Host::follow(const protocol::AcceleratorOrders& orders) {
   std::map<std::string, std::optional<protocol::AcceleratorOrder>> by_name;
-  for (const protocol::AcceleratorOrder& order : orders) {
+  for (const protocol::AcceleratorOrder& order : orders.all) {
     by_name[order.accelerator.name] = order;
+    if (!check(order.accelerator)) continue;
     auto& station = stations_[order.accelerator.name];
     if (!station) station = std::make_unique<Station>(options_);
   }
   for (const auto& [name, station] : stations_) station->follow(by_name[name]);
 }
 
-void Host::take(const protocol::PutRecord& record) {
-  if (const auto orders = orders_in(record)) return follow(*orders);
-  auto sample = sample_in(record);
-  if (!sample || !stations_.contains(sample->name)) return;
-  auto expected = parse_result(sample->result);
-  if (!expected) return;
-  Station& station = *stations_.at(sample->name);
-  station.take(std::make_shared<Sample>(Sample{std::move(*sample), std::move(*expected)}));
+void Host::take(const protocol::AcceleratorSample& sample) {
+  auto expected = parse_result(sample.result);
+  if (!expected || !stations_.contains(sample.name)) return;
+  stations_.at(sample.name)->take(std::make_shared<Sample>(Sample{sample, std::move(*expected)}));
 }
 
 }  // namespace hyps::accelerators

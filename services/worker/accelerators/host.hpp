@@ -17,7 +17,8 @@ class Host {
   struct Options {
     runtime::BrokerConfig broker;  // The hosting worker's.
     std::filesystem::path cache_folder;
-    std::function<void(protocol::PutRecord)> send;  // To the hub. It is called on any thread.
+    std::function<void(const protocol::AcceleratorReport&)>
+        send;  // To the hub. It is called on any thread.
   };
   explicit Host(Options options);
   ~Host();
@@ -25,7 +26,7 @@ class Host {
   Host& operator=(const Host&) = delete;
 
   // These two never wait for a server.
-  void take(const protocol::PutRecord& record);
+  void take(const protocol::AcceleratorSample& sample);
   void follow(const protocol::AcceleratorOrders& orders);
 
  private:

@@ -204,9 +204,8 @@ void RemoteComputer::run_test(const Examiner::Test& test, const Network& network
   for (const std::size_t format : test.formats) {
     if (!opened || !test.sample || format >= network.formats.size()) break;
     std::optional<image::Rect> region;
-    if (const auto& sides = test.sample->given.region) {
-      region = {(*sides)[0], (*sides)[1], (*sides)[2], (*sides)[3]};
-    }
+    if (const auto& sides = test.sample->given.region; sides.size() == 4)
+      region = {sides[0], sides[1], sides[2], sides[3]};
     const auto input = prepare(test.sample->given.image, region, network.formats[format]);
     if (!input && is_serving) return;  // The image is at fault, and not the server.
     if (!input) {

@@ -64,7 +64,7 @@ TEST_F(Strangers, MessagesOfTheWrongRoleChangeNothing) {
   client_.send(protocol::SetRoutes{plan, {}, "nothing runs any more"});
   client_.send(
       protocol::ModelFailed{ModelName("shapes"), {}, protocol::ModelWait::nothing, "it was me"});
-  client_.send(protocol::ManagerHello{"me"});
+  client_.send(protocol::ServiceHello{"me"});
   client_.send(protocol::TaskDone{task, 1, {}, 0, 0, {}});
   client_.send(protocol::Chunk{1, task, 1, "t", 0, 4, Blob::copy_of("1234")});
   client_.send(protocol::Hello{});

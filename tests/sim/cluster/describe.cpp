@@ -77,7 +77,7 @@ struct Describe {
   std::string operator()(const protocol::Refused& m) const { return "Refused: " + m.message; }
   std::string operator()(const protocol::Deploy& m) const { return "Deploy " + m.model.text; }
   std::string operator()(const protocol::Reply& m) const { return "Reply " + m.json; }
-  std::string operator()(const protocol::ManagerHello&) const { return "ManagerHello"; }
+  std::string operator()(const protocol::ServiceHello&) const { return "ServiceHello"; }
   std::string operator()(const protocol::Snapshot& m) const {
     std::string text = fmt::format("Snapshot {}:", m.version % 10'000'000);
     for (const auto& worker : m.workers) {
@@ -98,7 +98,6 @@ struct Describe {
   std::string operator()(const protocol::ModelFailed& m) const {
     return "ModelFailed: " + m.problem;
   }
-  std::string operator()(const protocol::VoterHello&) const { return "VoterHello"; }
   std::string operator()(const protocol::Ballot& m) const {
     std::string text =
         fmt::format("Ballot {} {} number {}, quorum {}, outstanding {}:", m.task.job.text,

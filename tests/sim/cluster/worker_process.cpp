@@ -133,9 +133,11 @@ void WorkerProcess::take(const protocol::Message& message) {
     check_fetches();
   } else if (const auto* refused = std::get_if<protocol::Refused>(&message)) {
     take_refused(*refused);
-  } else if (const auto* record = std::get_if<protocol::PutRecord>(&message)) {
+  } else if (const auto* orders = std::get_if<protocol::AcceleratorOrders>(&message)) {
     check_secrets(partition::kImageTensor);
-    report_on(orders_in(*record).value_or(protocol::AcceleratorOrders()));
+    report_on(*orders);
+  } else if (std::holds_alternative<protocol::AcceleratorSample>(message)) {
+    check_secrets(partition::kImageTensor);
   } else {
     step(worker::Received{message});
   }
@@ -144,11 +146,11 @@ void WorkerProcess::take(const protocol::Message& message) {
 // The accelerator's own worker is a process of its own here, which fails independently.
 void WorkerProcess::report_on(const protocol::AcceleratorOrders& orders) {
   using State = protocol::AcceleratorState;
-  for (const protocol::AcceleratorOrder& order : orders) {
+  for (const protocol::AcceleratorOrder& order : orders.all) {
     State state = order.is_host ? State::serving : State::starting;
     if (world_.random.below(10) == 0)
       state = world_.random.below(2) == 0 ? State::set_aside : State::unreachable;
-    publish(to_record(protocol::AcceleratorReport{order.accelerator.name, state}));
+    publish(protocol::AcceleratorReport{order.accelerator.name, state});
   }
 }
 

@@ -191,7 +191,7 @@ TEST_F(Doubts, AVoterThatTakesOverIsShownWhatIsInDoubt) {
   say(Outcome::agreed, {"w1", "w2"});
   w.run_dry();
   w.ballots.clear();
-  w.step(FromPeer{{bus::Role::voter, "v2"}, protocol::VoterHello{"v2"}});
+  w.step(FromPeer{{bus::Role::voter, "v2"}, protocol::ServiceHello{"v2"}});
   const auto shown = std::find_if(w.ballots.begin(), w.ballots.end(),
                                   [&](const auto& ballot) { return ballot.number == number; });
   EXPECT_NE(shown, w.ballots.end());
@@ -229,10 +229,10 @@ TEST_F(Doubts, AVoterWhoseHelloWasLostIsHeardTheNextTime) {
   begin(Mode::all);
   w.step(PeerStatus{kVoter, false});
   EXPECT_EQ(w.query("status")["voters"], 0);
-  w.step(FromPeer{kVoter, protocol::VoterHello{"v1", true}});
+  w.step(FromPeer{kVoter, protocol::ServiceHello{"v1", true}});
   EXPECT_EQ(w.query("status")["voters"], 1);
   const auto shown = w.ballots.size();
-  w.step(FromPeer{kVoter, protocol::VoterHello{"v1", true}});
+  w.step(FromPeer{kVoter, protocol::ServiceHello{"v1", true}});
   EXPECT_EQ(w.ballots.size(), shown) << "nothing new";
 }
 

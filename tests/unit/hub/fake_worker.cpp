@@ -231,11 +231,8 @@ std::vector<Event> FakeWorker::results(const TaskKey& key, const Held& held) {
   protocol::TaskDone done{key, held.epoch, {}, compute_us, 0, made_of};
   for (const auto& [ref, data] : held.outputs) {
     done.outputs.push_back(ref);
-    if (held.run && std::ranges::count(held.run->kept, protocol::kSecureDigests) > 0 &&
-        !withholds_secure_digests) {
-      done.outputs.push_back({std::string(protocol::kSecureDigests) + ref.tensor, 0,
-                              seal::secure_digest_of(data.bytes())});
-    }
+    if (held.run && held.run->wants_secure_digests && !withholds_secure_digests)
+      done.secure_digests.push_back(seal::secure_digest_of(data.bytes()));
     if (held.run && (held.run->digests_only || std::ranges::count(held.run->kept, ref.tensor) > 0))
       continue;
     const Blob sent = send_instead ? send_instead(data) : data;

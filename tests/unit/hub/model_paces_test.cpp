@@ -89,7 +89,7 @@ TEST_F(PacesOfModels, AreKnownWhereTheMachineIsNot) {
 TEST_F(PacesOfModels, ComeWithTheMedianTimeOfEachStep) {
   const auto steps = [&] {
     w.to_manager.clear();
-    w.from_manager(protocol::ManagerHello{"manager"});
+    w.from_manager(protocol::ServiceHello{"manager"});
     w.advance(1000);
     w.run_dry();
     return w.snapshot().reports.at(0).costs.steps;

@@ -22,7 +22,7 @@ class SizesOfPictures : public testing::Test {
     w.run_dry();
   }
   std::uint64_t told() {
-    w.from_manager(protocol::ManagerHello{"m1"});
+    w.from_manager(protocol::ServiceHello{"m1"});
     return w.snapshot().reports.at(0).picture_bytes;
   }
 

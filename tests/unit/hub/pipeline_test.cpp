@@ -99,7 +99,7 @@ TEST_F(PipelineStages, ALinkThatIsFirstMeasuredInAStreamIsJudgedByItsOtherDirect
 }
 
 TEST_F(PipelineStages, ManagersLearnWhereTheHubRuns) {
-  w_.from_manager(protocol::ManagerHello{"manager"});
+  w_.from_manager(protocol::ServiceHello{"manager"});
   w_.advance(1000);
   EXPECT_EQ(w_.snapshot().hub.machine, "pi1");
   EXPECT_EQ(w_.snapshot().hub.cores, 4);

@@ -95,7 +95,7 @@ TEST_F(Sources, TheirWorkerGetsTheModelAndComputesTheirPictures) {
   EXPECT_EQ(computed_v01("second"), own);
   EXPECT_EQ(computed_v01("third"), first_of("v01"));
   w.advance(601'000);
-  w.from_manager(protocol::ManagerHello{"m1"});
+  w.from_manager(protocol::ServiceHello{"m1"});
   EXPECT_TRUE(wanted().empty()) << "no picture has come for long";
 }
 

@@ -238,7 +238,7 @@ TEST_F(Voting, AnotherVoterTakesOverTheBallotsOfOneThatGoes) {
   begin(Mode::majority, 3, 2, 3);
   w.voter_alive = false;  // v1 hears, and says nothing
   const Peer other{bus::Role::voter, "v2"};
-  w.step(FromPeer{other, protocol::VoterHello{"v2"}});
+  w.step(FromPeer{other, protocol::ServiceHello{"v2"}});
   w.infer("job");
   w.settle(3000);
   ASSERT_FALSE(w.asked_voters.empty());

@@ -321,7 +321,7 @@ void World::start_hub() {
   step(BusConnected{});
   // Workers and managers see the hub's status and say who they are.
   for (const auto& id : alive) send_to_hub(id, workers.at(id).hello());
-  from_manager(protocol::ManagerHello{"m1"});
+  from_manager(protocol::ServiceHello{"m1"});
   if (voter_alive) start_voter();
 }
 
@@ -342,7 +342,7 @@ protocol::Snapshot World::snapshot() const {
 
 void World::start_voter() {
   voter_alive = true;
-  step(FromPeer{kVoter, protocol::VoterHello{"v1"}});
+  step(FromPeer{kVoter, protocol::ServiceHello{"v1"}});
 }
 
 void World::add_worker(const std::string& id, bool safe) {

@@ -181,7 +181,7 @@ TEST(ManagerPreparing, AHubThatComesUpIsAskedAndToldAgain) {
   World world = with_model();
   prepared(world);
   const Effects hello = world.send(HubOnline{});
-  EXPECT_EQ(published<protocol::ManagerHello>(hello).size(), 1U);
+  EXPECT_EQ(published<protocol::ServiceHello>(hello).size(), 1U);
   world.truth.version = 0;  // it may count anew
   EXPECT_EQ(published<SetPlan>(world.show()).size(), 1U);
 }
@@ -189,7 +189,7 @@ TEST(ManagerPreparing, AHubThatComesUpIsAskedAndToldAgain) {
 TEST(ManagerPreparing, ALostSnapshotIsAskedForAgain) {
   World world;
   world.send(Connected{});
-  EXPECT_EQ(published<protocol::ManagerHello>(world.pass(10'000)).size(), 1U);
+  EXPECT_EQ(published<protocol::ServiceHello>(world.pass(10'000)).size(), 1U);
 }
 
 // A model with a plan whose bundles are gone from the hub.
@@ -235,7 +235,7 @@ TEST(ManagerPreparing, WhileDisconnectedNothingIsDecided) {
   World world = with_model();
   world.send(Disconnected{});
   EXPECT_THAT(effects_of<Publish>(prepared(world)), IsEmpty());
-  EXPECT_EQ(published<protocol::ManagerHello>(world.send(Connected{})).size(), 1U);
+  EXPECT_EQ(published<protocol::ServiceHello>(world.send(Connected{})).size(), 1U);
   EXPECT_EQ(published<SetPlan>(world.show()).size(), 1U);
 }
 

@@ -40,7 +40,7 @@ class ManagerShell : public ::testing::Test {
     options.build = build_;
     shell_ = std::make_unique<Shell>(options, bus::make_memory_bus(broker_, "manager"));
     thread_ = std::thread([this] { shell_->run(stopped_); });
-    EXPECT_TRUE(hub_.greet<protocol::ManagerHello>().has_value());
+    EXPECT_TRUE(hub_.greet<protocol::ServiceHello>().has_value());
     hub_.show(truth_);
   }
   fs::path write_model() {
@@ -245,7 +245,7 @@ TEST_F(CachedSplitModel, IsDroppedWithItsModel) {
   ASSERT_TRUE(fs::exists(cached_));
   truth_.models.clear();
   hub_.show(truth_);
-  ASSERT_TRUE(hub_.greet<protocol::ManagerHello>().has_value());
+  ASSERT_TRUE(hub_.greet<protocol::ServiceHello>().has_value());
   EXPECT_FALSE(fs::exists(cached_));
 }
 

@@ -132,7 +132,7 @@ TEST(Codec, tells_foreign_damaged_and_newer_frames_apart) {
 }
 
 TEST(Codec, refuses_a_truth_value_that_is_neither) {
-  std::string hello(encode(VoterHello{"v1", true}).text().substr(12));
+  std::string hello(encode(ServiceHello{"v1", true}).text().substr(12));
   hello.back() = 2;
   EXPECT_EQ(kind_of(decode(framed(hello))), ErrorKind::invalid);
 }

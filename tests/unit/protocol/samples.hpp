@@ -50,13 +50,13 @@ inline std::vector<Message> samples() {
                 {1, task.plan, task.partition, 20'000}},
       Pace{12.5, 0.3, "9b1c", 4},
       Condition{1'100'000, 4'600'000, 0.045, 1.5},
-      TaskDone{task, 3, sample_tensors(), 1500, 20, {5, 6}},
+      TaskDone{task, 3, sample_tensors(), 1500, 20, {5, 6}, {{7, 8}}},
       TaskFailure{task, 3, FailureCode::not_finite, "the scores are NaN"},
       Lacking{task, 6},
       SayHello{},
       Assign{9, {{PlanId("p"), PartitionName("v02"), "v", 99, sample_files(), 5}, {}}, 1},
       TaskAssignment{
-          {{task, 7, {{"x", 16, {5, 6}}}, false, {"x"}, {"t"}}, {task, 8, {}, true, {"t"}}}},
+          {{task, 7, {{"x", 16, {5, 6}}}, false, {"x"}, {"t"}, true}, {task, 8, {}, true, {"t"}}}},
       Forget{task},
       Chunk{11, task, 6, "x", 2, 6, data, 3},
       PartPut{{7, 8}, 1 << 20, kPartBytes, data},
@@ -64,7 +64,7 @@ inline std::vector<Message> samples() {
       PartGet{{7, 8}, 2 * kPartBytes},
       Part{{7, 8}, 3 * kPartBytes, data},
       Refused{12, {7, 8}, 4, "not found", "no such file"},
-      ManagerHello{"m1"},
+      ServiceHello{"v1", true},
       Snapshot{17,
                {{sample_worker(),
                  true,
@@ -91,7 +91,6 @@ inline std::vector<Message> samples() {
       SetPlan{model, sample_files(), "{}", sample_bundles()},
       SetRoutes{task.plan, sample_routes(), "one worker of 64 MB"},
       ModelFailed{model, sample_files(), ModelWait::workers, "no worker"},
-      VoterHello{"v1", true},
       Ballot{task, 18, 2, 1, {{worker, 5, "avx2 0.1.0", true, sample_tensors()}, {}}},
       Verdict{task, 18, 1, {worker, WorkerId("w2")}, {WorkerId("w3")}, "x differs"},
       Query{15, "job", "j1"},
@@ -112,6 +111,9 @@ inline std::vector<Message> samples() {
       FramePermit{"door", 0.5, 1.5},
       CameraUrgent{model, "door"},
       CameraReport{10, 2.5, 2, 1, worker},
+      AcceleratorOrders{{{{"coral", "zmq://pc:1", "net", "a.jpg", "slow", 50}, "1f", true}}},
+      AcceleratorReport{"coral", AcceleratorState::trial, "late", "uint8", "calibrate", 2.5},
+      AcceleratorSample{"coral", data, {1, 2, 3, 4}, "{}", true},
   };
 }
 

@@ -29,7 +29,7 @@ class VoterShell : public ::testing::Test {
     shell_ = std::make_unique<Shell>(
         CoreConfig{}, bus::make_memory_bus(broker_, "voter", status_topic_, bus::kOffline));
     thread_ = std::thread([this] { shell_->run(stopped_); });
-    ASSERT_TRUE(hub_.greet<protocol::VoterHello>().has_value());
+    ASSERT_TRUE(hub_.greet<protocol::ServiceHello>().has_value());
   }
   void TearDown() override {
     stop();

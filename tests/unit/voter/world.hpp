@@ -91,7 +91,7 @@ class World {
       if (const auto* verdict = std::get_if<Verdict>(&publish->message)) {
         verdicts.push_back(*verdict);
       }
-      hellos += std::holds_alternative<protocol::VoterHello>(publish->message) ? 1 : 0;
+      hellos += std::holds_alternative<protocol::ServiceHello>(publish->message) ? 1 : 0;
     }
     return verdicts;
   }

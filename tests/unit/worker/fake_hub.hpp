@@ -118,7 +118,7 @@ class FakeHub {
     if (const auto* get = std::get_if<protocol::PartGet>(&message)) serve(*get);
     if (const auto* put = std::get_if<protocol::PartPut>(&message)) store(*put);
     if (const auto* query = std::get_if<protocol::Query>(&message)) serve(*query);
-    if (std::holds_alternative<protocol::ManagerHello>(message) && snapshot_) send(*snapshot_);
+    if (std::holds_alternative<protocol::ServiceHello>(message) && snapshot_) send(*snapshot_);
   }
   void serve(const protocol::Query& query) {
     const auto profile = profiles_.find(query.name);
