@@ -146,13 +146,7 @@ std::string bridge_topic(const Settings& settings) {
   return settings.prefix + "/device/hyps/connected";
 }
 
-std::string discovery_of(const Settings& settings, const Device& device,
-                         const std::optional<Device>& earlier) {
-  Json components = components_of(settings, device);
-  const Json former = earlier ? components_of(settings, *earlier) : Json::object();
-  for (const auto& [key, component] : former.items()) {
-    components.emplace(key, Json{{"platform", component["platform"]}});
-  }
+std::string discovery_of(const Settings& settings, const Device& device) {
   return dump({{"device",
                 {{"identifiers", id_of(device)},
                  {"name", device.name},
@@ -162,7 +156,7 @@ std::string discovery_of(const Settings& settings, const Device& device,
                {"availability", availability_of(settings, &device)},
                {"availability_mode", "all"},
                {"state_topic", topic_of(settings, device, "state")},
-               {"components", components}});
+               {"components", components_of(settings, device)}});
 }
 
 Json state_of(const ImageResult& result) {

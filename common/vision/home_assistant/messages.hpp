@@ -50,9 +50,7 @@ std::set<std::string> birth_topics(const Settings& settings);
 // The hub retains "1" here. A bridge that uses it as its notification_topic has "0" as its will.
 std::string bridge_topic(const Settings& settings);
 
-// It also removes the sensors that only `earlier` had.
-std::string discovery_of(const Settings& settings, const Device& device,
-                         const std::optional<Device>& earlier = {});
+std::string discovery_of(const Settings& settings, const Device& device);
 // The state of the sensors after this result, or null if it has no classes, boxes or text.
 nlohmann::json state_of(const ImageResult& result);
 // The message for a camera's event entity.

@@ -228,15 +228,10 @@ void Fleet::reconcile(const Records& records) {
   });
   if (stopped > 0) recorder_.flush();
   for (const auto& [name, camera] : records_.cameras) {
-    const auto kept = records.cameras.find(name);
-    const bool is_removed = kept == records.cameras.end();
-    if (!is_removed && !own.contains(name)) continue;
     // A standby hub with another store has not removed it.
-    if (is_removed && !records.own_cameras.contains(name)) continue;
-    for (auto& message : is_removed ? Monitor::removal(camera, records_.sensors)
-                                    : Monitor::change(camera, kept->second, records_.sensors)) {
+    if (records.cameras.contains(name) || !records.own_cameras.contains(name)) continue;
+    for (auto& message : Monitor::removal(camera, records_.sensors))
       (void)client_.publish(std::move(message));
-    }
   }
   for (const auto& [name, admission] : own) {
     if (feeds_.contains(name)) continue;

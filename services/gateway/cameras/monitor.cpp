@@ -105,18 +105,6 @@ std::optional<protocol::PutEvents> Monitor::take_history() {
   return protocol::PutEvents{0, camera_.name, std::exchange(unrecorded_, {}), to_json_text(*scene)};
 }
 
-Monitor::Effects Monitor::change(const Camera& before, const Camera& after,
-                                 const home_assistant::Settings& sensors) {
-  const auto is_kept = [&](const auto& zone) { return after.zones.contains(zone.first); };
-  const auto stays = [&](const auto& line) { return after.lines.contains(line.first); };
-  if (sensors.prefix.empty() ||
-      ((before.webhook.empty() || !after.webhook.empty()) &&
-       std::ranges::all_of(before.zones, is_kept) && std::ranges::all_of(before.lines, stays)))
-    return {};
-  return {{topic_of(sensors, device_of(after), "config"),
-           Blob::of(discovery_of(sensors, device_of(after), device_of(before))), true}};
-}
-
 Monitor::Effects Monitor::removal(const Camera& camera, const home_assistant::Settings& sensors) {
   if (sensors.prefix.empty()) return {};
   Effects effects;

@@ -71,9 +71,6 @@ class Monitor {
   // The keys `state`, `problem` and `rechecks` of the camera's state.
   [[nodiscard]] Json health() const;
 
-  // Deletes the sensors of the zones and lines that a camera has lost from Home Assistant.
-  static Effects change(const Camera& before, const Camera& after,
-                        const home_assistant::Settings& sensors);
   // Deletes a camera from Home Assistant.
   static Effects removal(const Camera& camera, const home_assistant::Settings& sensors);
 

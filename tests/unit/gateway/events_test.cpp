@@ -121,19 +121,6 @@ TEST_F(CameraEvents, TwoReadersMayUseTheSameTrack) {
   EXPECT_EQ(read_history(stored).size(), 1) << "it has entered again";
 }
 
-TEST_F(CameraEvents, TheSensorsOfARemovedZoneAreRemoved) {
-  const home_assistant::Settings settings{"ha", "dog", "hub", 30};
-  EXPECT_TRUE(Monitor::change(yard(), yard(), settings).empty());
-  Camera edited = yard();
-  edited.zones.clear();
-  const Json config = parse_json(Monitor::change(yard(), edited, settings).at(0).payload.text());
-  std::vector<std::string> removed;
-  for (const Json& component : config["components"]) {
-    if (component.size() == 1) removed.push_back(component["platform"]);
-  }
-  EXPECT_THAT(removed, testing::UnorderedElementsAre("sensor", "binary_sensor"));
-}
-
 TEST_F(CameraEvents, AnUnconfirmedTrackGetsFramesThatShowNoChange) {
   Camera camera = yard();
   camera.motion = true;
