@@ -127,8 +127,7 @@ class Cluster {
     Service& service = services_[name];
     service.command = {"env", "HOME=" + home().string(), bin_dir().string() + "/" + program,
                        "--set", "broker_port=" + std::to_string(port())};
-    // Many hubs run at a time; who wants metrics sets the port. Earlier releases know no such key,
-    // and refuse it elsewhere than in the environment.
+    // Many hubs run at a time; who wants metrics sets the port.
     if (program == "hyps-hub") {
       service.command.insert(service.command.begin() + 1, "HYPS_METRICS_PORT=0");
     }

@@ -225,6 +225,19 @@ TEST(Gif, GivesItsFirstFrame) {
               ::testing::ElementsAre(7, 7, 7, 7, 7, 7, 7, 7, 7, 200, 200, 200));
 }
 
+// A file may lose bytes that follow its pixels.
+TEST(RecentFormats, AreRefusedOrIntactWhereverTheyAreCut) {
+  const Image image = red_as_grey(noise(21, 18, 6));
+  for (const std::string& file : {tiff_of(image), tiff_of(image, {.compression = COMPRESSION_LZW}),
+                                  bmp_of(image), bmp_of(image, 8), gif_of({image})}) {
+    for (std::size_t size = 0; size < file.size(); ++size) {
+      const auto decoded = decode(Blob::copy_of(file.substr(0, size)));
+      ASSERT_TRUE(!decoded.ok() || largest_difference(*decoded, image) == 0)
+          << file.substr(0, 2) << " cut to " << size;
+    }
+  }
+}
+
 TEST(RecentFormats, AreDecodedAlikeOrRefusedWhateverIsFlipped) {
   const Image image = noise(21, 18, 7);
   for (const std::string& intact :
@@ -278,18 +291,6 @@ TEST(SamsungJpeg, HasTheUsualPixelsUnlessItIsDamaged) {
   std::string mislabelled = testing::jpeg_of(noise(64, 64, 8), testing::Jpeg::progressive);
   mislabelled.replace(mislabelled.find("\xff\xc2"), 2, "\xff\xc0");
   EXPECT_THAT(refusal_of(mislabelled), HasSubstr("cannot be"));
-}
-
-TEST(RecentFormats, AreToldFromThoseOfEarlierReleases) {
-  const Image image = smooth(16, 16);
-  const std::string jpeg = testing::jpeg_of(image, testing::Jpeg::colour);
-  for (const std::string& file : {tiff_of(image), bmp_of(image), gif_of({image}),
-                                  with_samsungs_scan(jpeg), std::string("P6 9000 9000 255\n")}) {
-    EXPECT_TRUE(needs_recent_decoders(Blob::copy_of(file))) << file.substr(0, 2);
-  }
-  for (const std::string& file :
-       {jpeg, jpeg.substr(0, 100), std::string("text"), std::string("P6 17000 17000 255\n")})
-    EXPECT_FALSE(needs_recent_decoders(Blob::copy_of(file))) << file.substr(0, 2);
 }
 
 }  // namespace

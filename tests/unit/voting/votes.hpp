@@ -34,8 +34,6 @@ inline Ballot ballot(std::uint32_t quorum, std::vector<Vote> votes, std::uint32_
   result.number = 7;
   result.quorum = quorum;
   result.outstanding = outstanding;
-  result.atol = 1e-6;  // as hubs of 0.1.0 say; it means nothing here
-  result.rtol = 1e-4;
   result.votes = std::move(votes);
   return result;
 }
