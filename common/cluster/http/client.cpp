@@ -166,6 +166,8 @@ Result<Reply> Client::call(const Call& call) try {
   set(easy, CURLOPT_FOLLOWLOCATION, long{call.follows_redirects});
   set(easy, CURLOPT_MAXREDIRS, 50L);
   set(easy, CURLOPT_RESUME_FROM_LARGE, static_cast<curl_off_t>(call.resume_from));
+  if (!call.on_body && call.method != Method::head)  // This refuses an announced size at once.
+    set(easy, CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(call.max_reply_bytes));
   set(easy, CURLOPT_WRITEFUNCTION, &append_bytes);
   set(easy, CURLOPT_WRITEDATA, &reply.text);
   if (call.method == Method::head) set(easy, CURLOPT_NOBODY, 1L);

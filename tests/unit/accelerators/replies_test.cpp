@@ -60,13 +60,17 @@ TEST(KserveReplies, MayBeDamagedAnywhere) {
 
 TEST(RealClients, RefuseOversizedReplies) {
   const std::string chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
-  for (const std::string& head :
-       {std::string("HTTP/1.1 200 OK\r\nContent-Length: 900000000000\r\n\r\n"),
-        chunked + "d18c2e2800\r\n", chunked + "1;"}) {
-    const auto result = test::infer_with_reply(false, head + std::string(50'000, 'x'));
+  const std::string little(50'000, 'x');
+  for (const std::string& reply :
+       {"HTTP/1.1 200 OK\r\nContent-Length: 900000000000\r\n\r\n" + little,
+        chunked + "d18c2e2800\r\n" + std::string(4U << 20U, 'x')}) {
+    const auto result = test::infer_with_reply(false, reply);
     ASSERT_FALSE(result.ok());
-    EXPECT_THAT(result.error().message, testing::HasSubstr("oversized")) << head;
+    EXPECT_THAT(result.error().message, testing::HasSubstr("oversized")) << reply.substr(0, 60);
   }
+  // These announce more than they send. libcurl reserves no memory for that.
+  for (const char* start : {"d18c2e2800\r\n", "1;"})
+    EXPECT_FALSE(test::infer_with_reply(false, chunked + start + little).ok()) << start;
 }
 
 TEST(RealClients, SurviveDamagedReplies) {
