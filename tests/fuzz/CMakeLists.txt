@@ -49,6 +49,7 @@ foreach(file api/event_index api/parsed_question storage/keys)
   target_sources(fuzz_events PRIVATE ${PROJECT_SOURCE_DIR}/services/hub/${file}.cpp)
 endforeach()
 target_compile_options(fuzz_events PRIVATE ${instrumented})
+hyps_fuzz_target(record hyps_hub)
 hyps_fuzz_target(mjpeg hyps_image)
 hyps_fuzz_target(seal hyps_security fmt::fmt GTest::gmock)
 

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "common/base/encoding.hpp"
 #include "common/base/file.hpp"
 #include "common/cluster/messaging/parcel.hpp"
 #include "common/cluster/protocol/codec.hpp"
@@ -168,6 +169,24 @@ void add_specs(Corpus corpus) {
   corpus.add("detector: yolov8\n# hyps: validate outputs\n# hyps: probability by softmax\n");
 }
 
+void add_records(Corpus corpus) {
+  corpus.add(
+      from_hex("0100020000007731050000000000000000000010000000000400000001060000006176783531"
+               "3205000000302e312e3008000000"));
+  corpus.add(
+      from_hex("011200000000000000000000000001000000030000006e657400000000000000000000000000"
+               "00000000000000000000000c0000006e6574403062616463616665020000007b7d0000000000"
+               "00000000000000"));
+  corpus.add(R"({"name": "net", "plan": "net@1", "plan_json": "{}", "state": "waiting",)"
+             R"("problem": "waits for workers", "wanted_objective": "latency", "options": {}})");
+  corpus.add(R"({"accepted":1,"answer":"{}","askers":[],"error":"cancelled","finished":0,)"
+             R"("image":"00000000000000050000000000000006","job":"j1","latency":0,"model":"net",)"
+             R"("next_event":3,"partitions":4,"plan":"net@1","recoveries":2,"sequence":7,)"
+             R"("state":"failed","stored":1,"votes":3,"timeline":[)"
+             R"([1,1,0,"started","","w1",1.5,null,"taken from w2, "],)"
+             R"([2,1,0,"vote","","w1",1.5,null,"w1, w2 agree; w3 differs"]]})");
+}
+
 void add_preprocessing(Corpus corpus) {
   corpus.add(image::to_yaml({}));
   corpus.add("resize: stretch\nsize: 0\nchannels: gray\nmean: 0.5\nscale: 1/127.5\n");
@@ -256,6 +275,7 @@ void write_all(const fs::path& root) {
   add_operators({root, "network"});
   add_inputs({root, "input"});
   add_specs({root, "spec"});
+  add_records({root, "record"});
   add_preprocessing({root, "preprocess"});
   add_detectors({root, "detector"});
   add_archives({root, "npz"});

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"

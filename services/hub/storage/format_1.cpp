@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
@@ -69,7 +70,7 @@ struct StoredFrame {
 
 Result<OldModel> model_from_json(const Blob& record) {
   HYPS_TRY(auto model, decode_model(record));
-  Json json = parse_json(record.text());
+  nlohmann::json json = parse_json(record.text());
   const auto text = [&](const char* key) {
     return json[key].is_string() ? json[key].get<std::string>() : "";
   };
@@ -174,7 +175,7 @@ Result<Blob> convert_job(const Blob& record) {
   JobSummary& summary = job.summary;
   if (summary.error_code == FailureCode::none && code_of(summary) != FailureCode::none) {
     summary.error_code = code_of(summary);
-    if (Json outcome = parse_json_or_discard(job.answer); outcome.is_object()) {
+    if (auto outcome = parse_json_or_discard(job.answer); outcome.is_object()) {
       protocol::add_failure(outcome, {summary.error_code, summary.error});
       job.answer = dump(outcome);
     }
