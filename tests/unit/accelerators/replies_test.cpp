@@ -69,8 +69,8 @@ TEST(RealClients, RefuseOversizedReplies) {
     EXPECT_THAT(result.error().message, testing::HasSubstr("oversized")) << reply.substr(0, 60);
   }
   // These announce more than they send. libcurl reserves no memory for that.
-  for (const char* start : {"d18c2e2800\r\n", "1;"})
-    EXPECT_FALSE(test::infer_with_reply(false, chunked + start + little).ok()) << start;
+  EXPECT_FALSE(test::infer_with_reply(false, chunked + "d18c2e2800\r\n" + little).ok());
+  EXPECT_FALSE(test::infer_with_reply(false, chunked + "1;" + little).ok());
 }
 
 TEST(RealClients, SurviveDamagedReplies) {
