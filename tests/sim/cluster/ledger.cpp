@@ -430,7 +430,7 @@ void Ledger::after(const hub::State& state, const hub::Event& event, bool had_ef
     note_image(input->job_id, input->payload);
   }
   check_claim(state);
-  scrutineer.after(state);
+  scrutineer.after(state, event);
   // A tick without effects has changed nothing that could break one.
   if (std::holds_alternative<hub::Tick>(event) && !had_effects) return;
   const std::string broken = hub::broken_invariant(state);

@@ -62,7 +62,6 @@ Scrutineer::Made made_of(const std::vector<protocol::TensorRef>& outputs) {
 // ---- verdicts -----------------------------------------------------------------------------------
 
 void Scrutineer::before(const hub::State& state, const hub::Event& event) {
-  if (std::holds_alternative<hub::Tick>(event)) check_late_replicas(state);
   const auto* message = std::get_if<hub::FromPeer>(&event);
   if (message == nullptr) return;
   const auto* verdict = std::get_if<protocol::Verdict>(&message->message);
@@ -164,7 +163,9 @@ void Scrutineer::note_lies(const JobId& job, const std::vector<Vote>& votes, std
   }
 }
 
-void Scrutineer::after(const hub::State& state) {
+void Scrutineer::after(const hub::State& state, const hub::Event& event) {
+  // Lateness depends on the hub's lag, which the tick has just updated.
+  if (std::holds_alternative<hub::Tick>(event)) check_late_replicas(state);
   for (const auto& [worker, reputation] : state.workers.reputations()) {
     const auto known = workers_.find(worker);
     const bool honest = known == workers_.end() || known->second.lies == 0;

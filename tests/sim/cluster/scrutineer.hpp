@@ -29,7 +29,7 @@ class Scrutineer {
   void on_start() { given_.clear(); }
   void before(const hub::State& state, const hub::Event& event);
   void on_send(const hub::State& state, const hub::Send& send);
-  void after(const hub::State& state);
+  void after(const hub::State& state, const hub::Event& event);
 
   // Whom nobody has named, though it must have been; empty: nobody.
   [[nodiscard]] std::string unnamed(const hub::State& state) const;
