@@ -132,7 +132,8 @@ Client::Client(Address server, Identity identity)
 
 Result<Reply> Client::call(const Call& call) try {
   [[maybe_unused]] static const CURLcode started = HYPS_CURL(global_init)(CURL_GLOBAL_DEFAULT);
-  if (!connections_) connections_.reset(HYPS_CURL(multi_init)(), HYPS_CURL(multi_cleanup));
+  std::shared_ptr<void> connections = std::exchange(connections_, nullptr);
+  if (!connections) connections.reset(HYPS_CURL(multi_init)(), HYPS_CURL(multi_cleanup));
   Reply reply{0, ""};
   std::vector<std::string_view> unsent = call.body;
   // A header without a value suppresses libcurl's own.
@@ -180,7 +181,9 @@ Result<Reply> Client::call(const Call& call) try {
     set(easy, CURLOPT_READDATA, &unsent);
   }
 
-  const CURLcode code = transfer(connections_.get(), easy, call, stop_.get_token(), reply);
+  const CURLcode code = transfer(connections.get(), easy, call, stop_.get_token(), reply);
+  // libcurl 7.88 would send the next request on a connection whose reply was left unfinished.
+  if (code == CURLE_OK && !call.on_body) connections_ = connections;
   was_reset_ = code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR;
   if (code != CURLE_OK && reply.status < 400) return error_of(code, server);
   read_headers(easy, reply);

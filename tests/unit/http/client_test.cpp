@@ -56,17 +56,18 @@ TEST_F(HttpClient, SendsABodyInPartsAndLimitsTheReply) {
   EXPECT_EQ(outcome(client.post("/", "", kPatience)), "");
 }
 
-TEST_F(HttpClient, KeepsItsConnectionAndNeverSendsABodyTwice) {
+// Sends `reply` for the first body "#" only, and closes the connection after any other. Returns the
+// bodies that it got, with a | for the end of each connection.
+std::string bodies_received(std::string_view reply, const std::function<void(Client&)>& use) {
   const Descriptor listener(::socket(AF_INET, SOCK_STREAM, 0));
   const int port = free_port().value();
   const int on = 1;
   ::setsockopt(listener.number(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   const sockaddr_in address{
       AF_INET, htons(static_cast<std::uint16_t>(port)), {htonl(INADDR_LOOPBACK)}, {}};
-  ASSERT_EQ(::bind(listener.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address),
+  EXPECT_EQ(::bind(listener.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address),
             0);
-  ASSERT_EQ(::listen(listener.number(), 4), 0);
-  // It replies to the first body only, and closes the connection after any other.
+  EXPECT_EQ(::listen(listener.number(), 4), 0);
   std::string bodies;
   std::jthread server([&] {
     for (int fd = 0; (fd = ::accept(listener.number(), nullptr, nullptr)) >= 0; bodies += '|') {
@@ -75,20 +76,45 @@ TEST_F(HttpClient, KeepsItsConnectionAndNeverSendsABodyTwice) {
         if (c != '#') continue;
         bodies += c;
         if (bodies.size() > 1) break;
-        constexpr std::string_view kReply = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
-        ::send(fd, kReply.data(), kReply.size(), MSG_NOSIGNAL);
+        ::send(fd, reply.data(), reply.size(), MSG_NOSIGNAL);
       }
     }
   });
   {
     Client client({"127.0.0.1", port}, {});
-    EXPECT_EQ(outcome(client.post("/", "#", kPatience)), "ok");
-    const auto lost = client.post("/", "#", kPatience);
-    EXPECT_TRUE(!lost && lost.error().kind == ErrorKind::disconnected);
+    use(client);
   }
   ::shutdown(listener.number(), SHUT_RDWR);
   server.join();
-  EXPECT_THAT(bodies, testing::MatchesRegex("##[|]+"));
+  return bodies;
+}
+
+TEST_F(HttpClient, KeepsItsConnectionAndNeverSendsABodyTwice) {
+  const auto post_twice = [](Client& client) {
+    EXPECT_EQ(outcome(client.post("/", "#", kPatience)), "ok");
+    const auto lost = client.post("/", "#", kPatience);
+    EXPECT_TRUE(!lost && lost.error().kind == ErrorKind::disconnected);
+  };
+  EXPECT_THAT(bodies_received("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", post_twice),
+              testing::MatchesRegex("##[|]+"));
+}
+
+TEST_F(HttpClient, ClosesAConnectionWhoseReplyIsUnfinished) {
+  const Client::Call post{
+      .method = Client::Method::post, .target = "/", .body = {"#"}, .timeout = kPatience};
+  Client::Call watch = post;
+  watch.on_body = [](const std::string&) { return false; };
+  Client::Call oversized = post;
+  oversized.max_reply_bytes = 1;
+  for (const Client::Call& first : {watch, oversized}) {
+    const auto call_twice = [&](Client& client) {
+      (void)client.call(first);
+      (void)client.call(post);
+    };
+    EXPECT_EQ(bodies_received("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n",
+                              call_twice),
+              "#|#|");
+  }
 }
 
 TEST_F(HttpClient, EndsAtItsTimeoutOrWhenItIsCancelled) {
