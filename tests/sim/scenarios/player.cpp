@@ -19,7 +19,6 @@ namespace hyps::sim {
 namespace {
 
 using namespace std::chrono_literals;
-using partition::Replication;
 
 Milliseconds milliseconds_of(double seconds) { return Milliseconds(std::llround(1000 * seconds)); }
 
