@@ -3,6 +3,7 @@
 // bits everywhere.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -61,7 +62,18 @@ struct Preprocess {
   enum class Rounding { nearest, down, torchvision };
   Rounding rounding = Rounding::nearest;
   bool scales_jpeg = false;  // A large JPEG is decoded at a half, a quarter or an eighth.
+  // Pillow's filters, in the order of its numbers, and OpenCV's INTER_LINEAR.
+  enum class Filter { nearest, lanczos, bilinear, bicubic, box, hamming, opencv };
+  Filter filter = Filter::bilinear;
+  // If it is positive, the input takes each image's proportions. The shorter side then becomes
+  // `size`, unless the longer one would exceed this.
+  int max_size = 0;
+  int bits = 0;          // The depth of 16-bit samples whose file declares none, or 0 if unknown.
+  bool is_known = true;  // Otherwise, the model takes only tensors.
 };
+constexpr auto enum_names(Preprocess::Filter /*unused*/) {
+  return std::array{"nearest", "lanczos", "bilinear", "bicubic", "box", "hamming", "opencv"};
+}
 // What is usual for a model with these inputs: ImageNet's, in the layout that the shape of the one
 // picture among them shows; grey where it has one channel. An extent may be open (negative).
 Preprocess usual_preprocess(const std::vector<cnn::Value>& inputs);

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <functional>
 
+#include "common/base/enum_names.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/yaml.hpp"
 
@@ -24,12 +25,21 @@ Status read_resize(const std::string& key, const YAML::Node& node, Preprocess& o
   return {};
 }
 
-Status read_size(const std::string& key, const YAML::Node& node, Preprocess& out) {
-  int size = -1;
-  if (!YAML::convert<int>::decode(node, size) || size < 0 || size > kMaxSize) {
-    return wrong(key, node, fmt::format("a whole number from 0 to {}", kMaxSize));
-  }
-  out.size = size;
+auto integer_reader(auto Preprocess::*member, int least, int most) {
+  return [=](const std::string& key, const YAML::Node& node, Preprocess& out) -> Status {
+    int value = -1;
+    if (!YAML::convert<int>::decode(node, value) || value < least || value > most) {
+      return wrong(key, node, fmt::format("a whole number from {} to {}", least, most));
+    }
+    out.*member = value;
+    return {};
+  };
+}
+
+Status read_filter(const std::string& key, const YAML::Node& node, Preprocess& out) {
+  constexpr auto kNames = enum_names(Preprocess::Filter());
+  HYPS_TRY(const std::string word, choice(key, node, {kNames.begin(), kNames.end()}));
+  out.filter = enum_named<Preprocess::Filter>(word);
   return {};
 }
 
@@ -119,7 +129,10 @@ Status read_entry(const YAML::Node& name, const YAML::Node& value, Preprocess& o
       {"keras",
        [](auto&&...) { return Status(); }},  // It is read before the keys that override it.
       {"resize", read_resize},
-      {"size", read_size},
+      {"size", integer_reader(&Preprocess::size, 0, kMaxSize)},
+      {"max_size", integer_reader(&Preprocess::max_size, 0, kMaxSize)},
+      {"filter", read_filter},
+      {"bits", integer_reader(&Preprocess::bits, 8, 16)},
       {"center_crop", flag_reader(&Preprocess::center_crop, {"true", "false"}, "true")},
       {"channels", read_channels},
       {"scale", read_scale},
@@ -131,6 +144,7 @@ Status read_entry(const YAML::Node& name, const YAML::Node& value, Preprocess& o
       {"orientation", flag_reader(&Preprocess::upright, {"exif", "ignore"}, "exif")},
       {"rounding", read_rounding},
       {"jpeg", flag_reader(&Preprocess::scales_jpeg, {"full", "scaled"}, "scaled")},
+      {"preprocessing", flag_reader(&Preprocess::is_known, {"stated", "unknown"}, "stated")},
   };
   const std::string key = name.IsScalar() ? name.Scalar() : "";
   std::vector<std::string> known;
@@ -217,16 +231,20 @@ std::string to_yaml(const Preprocess& settings) {
                              ? "rounding: torchvision\n"
                              : "";
   const std::string size = settings.size ? fmt::format("size: {}\n", *settings.size) : "";
+  std::string more = fmt::format("filter: {}\n", enum_name(settings.filter));
+  if (settings.max_size > 0) more += fmt::format("max_size: {}\n", settings.max_size);
+  if (settings.bits > 0) more += fmt::format("bits: {}\n", settings.bits);
+  if (!settings.is_known) more += "preprocessing: unknown\n";
   return fmt::format(
       "resize: {}\n{}center_crop: {}\nchannels: {}\nscale: {}\nmean: [{}]\n"
-      "deviation: [{}]\nlayout: {}\n{}{}{}{}",
+      "deviation: [{}]\nlayout: {}\n{}{}{}{}{}",
       resize, size, settings.center_crop,
       settings.gray  ? "gray"
       : settings.bgr ? "bgr"
                      : "rgb",
       settings.scale, fmt::join(settings.mean, ", "), fmt::join(settings.deviation, ", "),
       settings.channels_last ? "nhwc" : "nchw", padding, turning, rounding,
-      settings.scales_jpeg ? "jpeg: scaled\n" : "");
+      settings.scales_jpeg ? "jpeg: scaled\n" : "", more);
 }
 
 }  // namespace hyps::image
