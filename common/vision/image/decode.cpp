@@ -22,7 +22,7 @@ OpenDecoder open_any(const Blob& bytes) {
 }
 
 Result<Image> decode_turned(const Blob& bytes, const Turn& turn, std::int64_t most_bytes) {
-  HYPS_TRY(const auto decoder, open(bytes));
+  HYPS_TRY(const auto decoder, open(bytes, kFewestBits));
   HYPS_CHECK(check_size(decoder->size, kMaxPixels));
   const Size size = upright(decoder->size, turn);
   const std::int64_t whole = 3 * size.width * size.height;
@@ -51,9 +51,10 @@ Status check_size(const Size& size, std::int64_t max_pixels) {
   return {};
 }
 
-OpenDecoder open(const Blob& bytes) {
+OpenDecoder open(const Blob& bytes, int stated_bits) {
   HYPS_TRY(auto decoder, open_any(bytes));
   HYPS_CHECK(check_size(decoder->size));
+  decoder->stated_bits = stated_bits;
   return decoder;
 }
 

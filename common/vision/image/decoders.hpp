@@ -15,6 +15,9 @@ namespace hyps::image {
 inline constexpr std::int64_t kMaxStreamedPixels = 256'000'000;
 inline constexpr const char* kReadableFormats = "JPEG, PNG, WebP, HEIC, TIFF, BMP, GIF, PPM";
 inline constexpr const char* kCameraRaw = "camera RAW";
+// In place of Preprocess::bits, for images that people look at: the fewest bits that hold the
+// samples.
+inline constexpr int kFewestBits = -1;
 
 using TakeRow = std::function<void(const std::uint8_t* rgb)>;
 
@@ -37,6 +40,7 @@ class Decoder {
   std::int64_t needed_rows = kMaxSide;  // read() may stop after this many.
   std::int64_t held_bytes = 0;          // while it reads, besides a few rows
   bool skips_quickly = false;           // A region costs much less than the whole image.
+  int stated_bits = 0;                  // Preprocess::bits, or kFewestBits.
 };
 using OpenDecoder = Result<std::unique_ptr<Decoder>>;
 
@@ -62,7 +66,7 @@ OpenDecoder open_tiff(const Blob& bytes);
 OpenDecoder open_webp(const Blob& bytes);
 
 // Errors: invalid, if it is no image, or larger than kMaxStreamedPixels or kMaxSide.
-OpenDecoder open(const Blob& bytes);
+OpenDecoder open(const Blob& bytes, int stated_bits = 0);
 Status check_size(const Size& size, std::int64_t max_pixels = kMaxStreamedPixels);
 
 // For all, in bytes: what there is, and what the caller takes for the rows.

@@ -12,17 +12,18 @@ namespace hyps::image {
 // A whole image, in memory or in a temporary file.
 class KeptImages::Entry {
  public:
-  Entry(Blob source, int divisor) : source_(std::move(source)), divisor_(divisor) {}
+  Entry(Blob source, int stated_bits, int divisor)
+      : source_(std::move(source)), stated_bits_(stated_bits), divisor_(divisor) {}
 
-  [[nodiscard]] bool is(const Blob& source, int divisor) const {
-    return divisor == divisor_ && source.size() == source_.size() &&
+  [[nodiscard]] bool is(const Blob& source, int stated_bits, int divisor) const {
+    return stated_bits == stated_bits_ && divisor == divisor_ && source.size() == source_.size() &&
            (source.data() == source_.data() || source == source_);
   }
   [[nodiscard]] std::int64_t memory_bytes() const { return std::ssize(memory_); }
 
   // The pixels may take `room` of the `spare_bytes`. Returns false if they cannot be stored.
   Result<bool> decode(std::int64_t room, std::int64_t spare_bytes) {
-    HYPS_TRY(const auto decoder, open(source_));
+    HYPS_TRY(const auto decoder, open(source_, stated_bits_));
     decoder->reduce_by(divisor_);
     stride_ = 3 * decoder->size.width;
     const std::int64_t bytes = stride_ * decoder->size.height;
@@ -65,6 +66,7 @@ class KeptImages::Entry {
 
  private:
   Blob source_;
+  int stated_bits_;
   int divisor_;
   std::int64_t stride_ = 0;
   std::vector<std::uint8_t> memory_;
@@ -74,13 +76,13 @@ class KeptImages::Entry {
 KeptImages::KeptImages() = default;
 KeptImages::~KeptImages() = default;
 
-Result<bool> KeptImages::read(const Blob& file, int divisor, const Rect& region,
+Result<bool> KeptImages::read(const Blob& file, int stated_bits, int divisor, const Rect& region,
                               const TakeRow& take, std::int64_t spare_bytes) {
   constexpr std::size_t kMostImages = 4;  // The tasks of a few jobs alternate.
   constexpr std::int64_t kMostKeptInMemory = 40'000'000;
   const std::lock_guard lock(mutex_);
-  const auto found =
-      std::ranges::find_if(entries_, [&](const Entry& entry) { return entry.is(file, divisor); });
+  const auto found = std::ranges::find_if(
+      entries_, [&](const Entry& entry) { return entry.is(file, stated_bits, divisor); });
   if (found != entries_.end()) {
     entries_.splice(entries_.begin(), entries_, found);
   } else {
@@ -88,7 +90,7 @@ Result<bool> KeptImages::read(const Blob& file, int divisor, const Rect& region,
     std::int64_t held = 0;
     for (const Entry& entry : entries_) held += entry.memory_bytes();
     std::list<Entry> added;
-    HYPS_TRY(const bool is_stored, added.emplace_front(file, divisor)
+    HYPS_TRY(const bool is_stored, added.emplace_front(file, stated_bits, divisor)
                                        .decode(std::min(spare_bytes, kMostKeptInMemory) - held,
                                                std::max<std::int64_t>(spare_bytes - held, 0)));
     if (!is_stored) return false;

@@ -20,8 +20,8 @@ class KeptImages {
   // Gives the rows of `region`, which is in pixels of the stored image reduced by `divisor`.
   // Returns false, without a row, if the pixels fit neither in `spare_bytes` nor in a temporary
   // file.
-  Result<bool> read(const Blob& file, int divisor, const Rect& region, const TakeRow& take,
-                    std::int64_t spare_bytes);
+  Result<bool> read(const Blob& file, int stated_bits, int divisor, const Rect& region,
+                    const TakeRow& take, std::int64_t spare_bytes);
 
   // Drops the images that were not read since the previous call.
   void drop_unused();

@@ -202,7 +202,7 @@ Result<Prepared> prepare(Decoder& decoder, int orientation, const Preprocess& se
 
 Result<Prepared> preprocess(const Blob& file, const Preprocess& settings, const cnn::Value& input,
                             std::int64_t most_bytes, const cnn::Region& part) {
-  HYPS_TRY(const auto decoder, open(file));
+  HYPS_TRY(const auto decoder, open(file, settings.bits));
   const int orientation = settings.upright ? orientation_in(file) : 1;
   return prepare(*decoder, orientation, settings, input, most_bytes, part);
 }

@@ -16,6 +16,7 @@ class CroppingDecoder final : public Decoder {
   CroppingDecoder(Decoder& whole, const Rect& region) : whole_(whole), region_(region) {
     size = {region.width, region.height};
     held_bytes = whole.held_bytes;
+    stated_bits = whole.stated_bits;
   }
 
   Status read(const TakeRow& take, std::int64_t spare_bytes) override {
@@ -51,7 +52,8 @@ class KeepingDecoder final : public Decoder {
     const int divisor = region_.width / static_cast<int>(size.width);
     const Rect reduced{region_.x / divisor, region_.y / divisor, region_.width / divisor,
                        region_.height / divisor};
-    HYPS_TRY(const bool was_kept, kept_.read(file_, divisor, reduced, take, spare_bytes));
+    HYPS_TRY(const bool was_kept,
+             kept_.read(file_, direct_.stated_bits, divisor, reduced, take, spare_bytes));
     return was_kept ? Status() : direct_.read(take, spare_bytes);
   }
 
@@ -81,7 +83,7 @@ Result<Prepared> preprocess_region(const Blob& file, const Rect& region, const P
                                    const cnn::Value& input, std::int64_t most_bytes,
                                    KeptImages* kept) {
   const Blob bytes = without_base64(file);
-  HYPS_TRY(const auto decoder, open(bytes));
+  HYPS_TRY(const auto decoder, open(bytes, settings.bits));
   const int orientation = settings.upright ? orientation_in(bytes) : 1;
   const Size seen = upright(decoder->size, turn_of(orientation));
   if (region.x < 0 || region.y < 0 || region.width < 1 || region.height < 1 ||

@@ -12,7 +12,7 @@ namespace hyps::image {
 Result<std::string> shrink(const Blob& payload, std::int64_t longest_side,
                            std::int64_t most_bytes) {
   const Blob file = without_base64(payload);
-  HYPS_TRY(const auto decoder, open(file));
+  HYPS_TRY(const auto decoder, open(file, kFewestBits));
   const auto [width, height] = decoder->size;
   const std::int64_t longest = std::max(width, height);
   const auto axis = [&](std::int64_t side) {
