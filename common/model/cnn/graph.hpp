@@ -46,6 +46,7 @@ struct Graph {
   std::vector<Node> nodes;                // topological order
   std::map<std::string, Value> values;    // inputs and node outputs; filled by infer_shapes
   Precision precision = Precision::fp32;
+  bool adapts = false;  // Its shapes are the largest ones, and images may be smaller (canvas.hpp).
 
   [[nodiscard]] const Value& value(const std::string& value_name) const {  // REQUIRES: it exists
     return values.at(value_name);

@@ -25,6 +25,7 @@ struct Footprint {
   std::size_t window = 0;         // what is resident of streamed ones at a time, at most
   std::size_t activations = 0;    // during a run, its outputs and scratch included, its inputs not
   std::size_t further_image = 0;  // and as much more for each further image of a batch, at most
+  bool rereads_graph = false;     // It may read the graph's own weights again at any run.
 };
 
 // A graph ready to run. Not thread-safe: one run at a time; distinct Executables are independent.
@@ -53,6 +54,8 @@ class Executable {
   }
 };
 
+struct KnownConstants;
+
 // Where the packed weights of a graph are kept between processes. None of it: in memory only.
 struct Packing {
   std::filesystem::path file;               // packed into it, and used from there; or
@@ -62,6 +65,9 @@ struct Packing {
   // constants there, and compile() leaves them `ready` for the others. Where those have the same,
   // there is no second copy.
   std::shared_ptr<Packing> shared = {};
+  // The first compile() enters its constants here, and those of the same network for smaller
+  // images take them from here.
+  std::shared_ptr<KnownConstants> known = {};
 };
 
 class Engine {

@@ -22,6 +22,7 @@ struct Manifest {
   // What the network takes, where only some rows of it are made of the picture here, or none.
   std::optional<cnn::Value> network_input = {};
   cnn::Precision precision = cnn::Precision::fp32;
+  bool adapts = false;  // As in cnn::Graph.
 };
 
 Status write_manifest(const Manifest& manifest, const std::filesystem::path& file);
