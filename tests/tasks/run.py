@@ -61,9 +61,18 @@ class Tasks(ModelTest):
     def test_max_detections(self):
         boxes = [[x, y, x + 1, y + 1, 0.75, 2] for x in range(0, 60, 2) for y in range(20, 30, 2)]
         self.model(rows(300, *boxes), task="detect", args={"nms": True})
-        for text, count in (("", 100), ("max_detections: 1000", 150), ("max_detections: 3", 3)):
+        for text, count in (("", 150), ("max_detections: 150", 150), ("max_detections: 149", 149),
+                            ("max_detections: 100", 100)):
             self.write("m.yaml", text)
-            self.assertEqual(len(self.result()["detections"]), count)
+            result = self.result()
+            self.assertEqual(len(result["detections"]), count)
+            self.assertEqual(result.get("possibly_cut"), True if count < 150 else None)
+
+    def test_the_hard_limit_marks_the_result(self):
+        boxes = [[x, y, x + 1, y + 1, 0.75, 2] for x in range(50) for y in range(20, 41)]
+        self.model(rows(len(boxes), *boxes), task="detect", args={"nms": True})
+        result = self.result()
+        self.assertEqual((len(result["detections"]), result["possibly_cut"]), (1000, True))
 
     def test_embed(self):
         self.model(np.array([[3, 0, -4]]), sees=IMAGENET)

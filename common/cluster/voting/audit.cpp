@@ -139,6 +139,8 @@ Likeness likeness_of_answers(const Blob& made, const Blob& known) {
   // Workers and managers before 0.7.0 give no probabilities.
   if (has_probabilities(a) != has_probabilities(b))
     erase_probabilities(has_probabilities(a) ? a : b);
+  // Known answers that were stored before 0.8.0 lack this mark.
+  if (!b.contains("possibly_cut")) a.erase("possibly_cut");
   if (a == b) return Likeness::same;
   const json made_outputs = a.value("outputs", json());
   const json known_outputs = b.value("outputs", json());

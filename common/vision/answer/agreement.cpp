@@ -7,7 +7,6 @@
 namespace hyps::answer {
 namespace {
 
-constexpr const char* kPossiblyCut = "possibly_cut";
 constexpr double kSamePlace = 0.5;     // IoU.
 constexpr double kMaxMeanError = 0.3;  // A box's error is its change in score, plus 1 - IoU.
 constexpr double kMinCosine = 0.9;
@@ -27,7 +26,8 @@ const Detection* box_at(const Detection& box, const ImageResult& result, bool an
 
 // One box in four may be missing or extra, because NMS chooses differently in a crowd.
 Agreement compare_boxes(const ImageResult& expected, const ImageResult& found, double confident) {
-  const double cut = is_possibly_cut(found) ? found.detections.back().score_or_zero() : 0;
+  const bool is_cut = found.possibly_cut && !found.detections.empty();
+  const double cut = is_cut ? found.detections.back().score_or_zero() : 0;
   double matched = 0;
   double unmatched = 0;
   double error = 0;
@@ -93,15 +93,6 @@ Agreement compare_builds(const ImageResult& expected, const ImageResult& found, 
   }
   const bool agrees = error <= (expected.embedding.empty() ? kMaxMeanError : 1 - kMinCosine);
   return {agrees ? "" : "it runs another model: its results differ from a CPU's", error};
-}
-
-void mark_possibly_cut(ImageResult& result) {
-  if (!is_possibly_cut(result)) result.other.emplace_back(kPossiblyCut, "true");
-}
-
-bool is_possibly_cut(const ImageResult& result) {
-  return !result.detections.empty() &&
-         std::ranges::count(result.other, kPossiblyCut, &OtherKeys::value_type::first) > 0;
 }
 
 }  // namespace hyps::answer

@@ -20,8 +20,4 @@ bool is_conclusive(const ImageResult& expected, double confident = kConfidentSco
 Agreement compare_builds(const ImageResult& expected, const ImageResult& found,
                          double confident = kConfidentScore);
 
-// A Frigate server's reply has room for only 20 boxes.
-void mark_possibly_cut(ImageResult& result);
-bool is_possibly_cut(const ImageResult& result);
-
 }  // namespace hyps::answer

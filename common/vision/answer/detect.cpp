@@ -104,7 +104,7 @@ Result<std::vector<Detection>> detect(const Detector& detector,
                                       const std::vector<cnn::Value>& outputs,
                                       const std::vector<cnn::Tensor>& tensors,
                                       const std::vector<std::string>& labels,
-                                      const image::Placement& placement) {
+                                      const image::Placement& placement, bool* possibly_cut) {
   HYPS_TRY(const Table table, table_of(detector, outputs));
   HYPS_TRY(auto found, candidates_of(detector, table, tensors, placement));
   const std::set<int> wanted = ids_of(detector.classes, labels);
@@ -113,13 +113,19 @@ Result<std::vector<Detection>> detect(const Detector& detector,
   });
   std::stable_sort(found.begin(), found.end(),
                    [](const Candidate& a, const Candidate& b) { return a.score > b.score; });
-  found.resize(std::min(found.size(), max_candidates(detector)));
+  const auto keep_best = [&](std::size_t limit) {
+    if (found.size() <= limit) return;
+    found.resize(limit);
+    if (possibly_cut != nullptr) *possibly_cut = true;
+  };
+  keep_best(max_candidates(detector));
   const double iou = detector.family == Family::finished ? 1 : detector.iou;
   // Keypoints that are relative to a cell have been decoded to pixels.
   const bool has_fractions = detector.fractions && is_absolute(table.layout.box);
   std::vector<Detection> detections;
   const auto suppress = detector.task == Task::obb ? suppress_oriented : suppressed;
-  found = suppress(found, iou, detector.iou_across_classes, detector.max_detections);
+  found = suppress(found, iou, detector.iou_across_classes, detector.max_detections + 1);
+  keep_best(static_cast<std::size_t>(detector.max_detections));
   for (const Candidate& box : found) {
     detections.push_back(detection_of(box, detector, has_fractions, tensors, placement));
     const Box& last = detections.back().box;

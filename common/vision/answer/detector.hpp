@@ -62,7 +62,8 @@ struct Detector {
   bool validates = false;
   bool validates_fully = false;  // Adds the checks of release 0.4.0, for models deployed since.
   float iou_across_classes = 1;  // Like `iou`, for boxes of different classes.
-  int max_detections = 100;      // At most kMaxDetections.
+  // resolve() gives a new model kMaxDetections. This default is for stored models.
+  int max_detections = 100;
 };
 
 const char* to_string(Family family);
@@ -104,11 +105,12 @@ Result<std::optional<std::int64_t>> classes_of(const Detector& detector,
 
 // Best first, at most `max_detections`. Doubles throughout, so that machines whose exp() differs in
 // the last bit tell the same after rounding. Errors: invalid, if the outputs are not of the layout
-// or do not fit the input.
+// or do not fit the input. Sets `*possibly_cut` if a limit may have dropped a box.
 Result<std::vector<Detection>> detect(const Detector& detector,
                                       const std::vector<cnn::Value>& outputs,
                                       const std::vector<cnn::Tensor>& tensors,
                                       const std::vector<std::string>& labels,
-                                      const image::Placement& placement);
+                                      const image::Placement& placement,
+                                      bool* possibly_cut = nullptr);
 
 }  // namespace hyps::answer

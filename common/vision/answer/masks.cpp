@@ -184,7 +184,7 @@ bool is_class_map(const cnn::Value& output) {
 }
 
 Result<std::vector<Detection>> segments_of(const cnn::Tensor& map,
-                                           const image::Placement& placement) {
+                                           const image::Placement& placement, bool* is_cut) {
   const auto is_nan = [](float score) { return std::isnan(score); };
   if (map.type == cnn::DType::f32 && std::ranges::any_of(map.f32(), is_nan))
     return not_finite("the scores of the segments are");
@@ -208,7 +208,10 @@ Result<std::vector<Detection>> segments_of(const cnn::Tensor& map,
   }
   std::stable_sort(segments.begin(), segments.end(),
                    [](const Detection& a, const Detection& b) { return a.score > b.score; });
-  if (segments.size() > kMaxSegments) segments.resize(kMaxSegments);
+  if (segments.size() > kMaxSegments) {
+    segments.resize(kMaxSegments);
+    if (is_cut != nullptr) *is_cut = true;
+  }
   for (Detection& segment : segments) segment.mask = mask_of(raster, segment.id);
   return segments;
 }

@@ -18,7 +18,9 @@ Mask instance_mask(const cnn::Tensor& prototypes, const std::vector<double>& wei
 bool is_class_map(const cnn::Value& output);
 
 // The classes that occur, largest first. Fails if the map does not have the input's proportions.
+// Sets `*is_cut` if it leaves out the smallest ones.
 Result<std::vector<Detection>> segments_of(const cnn::Tensor& map,
-                                           const image::Placement& placement);
+                                           const image::Placement& placement,
+                                           bool* is_cut = nullptr);
 
 }  // namespace hyps::answer

@@ -60,7 +60,7 @@ double stability_of(const Detection& box, const Sightings& sightings) {
 
 double rate(const Sightings& sightings) {
   const std::vector<Detection>& found = sightings.in_photo;
-  if (found.empty() || std::ssize(found) >= Detector().max_detections) return 0;
+  if (found.empty() || std::ssize(found) >= kImplausibleCount) return 0;
   double confidence = 0;
   double stable = 0;
   double total = 0;

@@ -19,6 +19,7 @@ struct Sightings {
 };
 
 inline constexpr double kConvincingRating = 0.4;
+inline constexpr int kImplausibleCount = 100;  // Wrong settings find this many boxes in a photo.
 
 // From 0 to 1.
 double rate(const Sightings& sightings);

@@ -212,11 +212,11 @@ Result<ImageResult> postprocess(const std::vector<cnn::Value>& declared,
   }
   if (reader.detector) {
     result.kind = Kind::boxes;
-    HYPS_TRY(result.detections,
-             detect(*reader.detector, outputs, tensors, reader.labels, placement));
+    HYPS_TRY(result.detections, detect(*reader.detector, outputs, tensors, reader.labels, placement,
+                                       &result.possibly_cut));
   } else if (reader.task == Task::semantic && !tensors.empty()) {
     result.kind = Kind::segments;
-    HYPS_TRY(result.detections, segments_of(tensors[0], placement));
+    HYPS_TRY(result.detections, segments_of(tensors[0], placement, &result.possibly_cut));
   } else if (reader.task == Task::embed) {
     result.kind = Kind::embedding;
     HYPS_TRY(const std::size_t output, find_embedding(outputs, reader.pooling));

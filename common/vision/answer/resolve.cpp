@@ -327,6 +327,7 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
     said.detector.reset();
   if (said.detector) {
     said.detector->validates = said.detector->validates_fully = true;
+    if (!keys.names.contains("max_detections")) said.detector->max_detections = kMaxDetections;
     out.reader.detector = std::move(said.detector);
   } else {
     Task chosen = task.value_or(infer_task(graph, said.none ? 0 : label_count));

@@ -64,7 +64,13 @@ void add_region(std::vector<Object> seen, const Merging& merging, std::vector<Ob
     }
   }
   std::ranges::stable_sort(objects, is_better);
-  if (std::ssize(objects) > kMaxDetections) objects.resize(kMaxDetections);
+}
+
+template <typename T>
+void keep_first(int limit, std::vector<T>& list, bool& is_cut) {
+  if (std::ssize(list) <= limit) return;
+  list.resize(static_cast<std::size_t>(limit));
+  is_cut = true;
 }
 
 // A piece counts if the rest of it may lie in a skipped window, and no other could see it whole.
@@ -115,19 +121,15 @@ Result<ImageResult> merge_windows(Progress progress, std::vector<ImageResult> re
       seen.push_back({std::move(detection), box, view, is_cut(box, view, box_of(rows[0]))});
     }
     add_region(std::move(seen), merging, objects);
+    found.possibly_cut |= results[i].possibly_cut;
+    keep_first(kMaxDetections, objects, found.possibly_cut);
   }
   const Areas skipped = found.windows ? found.windows->skipped : Areas();
   for (Object& object : objects) {
     if (is_reported(object, rows, skipped)) found.detections.push_back(std::move(object.detection));
   }
   std::ranges::stable_sort(found.detections, std::greater(), &Detection::score_or_zero);
-  found.detections.resize(std::min(found.detections.size(), std::size_t(merging.max_detections)));
-  // A window's result may be marked, for example as possibly cut.
-  for (const ImageResult& result : results) {
-    for (const auto& key : result.other) {
-      if (std::ranges::count(found.other, key) == 0) found.other.push_back(key);
-    }
-  }
+  keep_first(merging.max_detections, found.detections, found.possibly_cut);
   return std::move(found);
 }
 

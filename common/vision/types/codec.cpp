@@ -82,7 +82,8 @@ void describe(auto& io, ImageResult& result) {
   describe(io, result.times);
   bool is_omitted = result.summary.has_value();
   io("reused", result.reused, result.reused)("omitted", is_omitted, is_omitted);
-  io("summary", result.summary).keep(result.other);
+  io("summary", result.summary)("possibly_cut", result.possibly_cut, result.possibly_cut);
+  io.keep(result.other);
 }
 
 void describe(auto& io, Sighting& sighting) {

@@ -71,6 +71,7 @@ struct ImageResult {
   enum class Kind : std::uint8_t { tensors, classes, boxes, segments, embedding, text };
   Kind kind = Kind::tensors;
   std::vector<Detection> detections;  // The classes, boxes or segments, best first.
+  bool possibly_cut = false;          // A limit may have dropped boxes or segments.
   std::vector<double> embedding;
   std::string text;
   double text_score = 0;
@@ -117,6 +118,8 @@ struct Detection {
 
   [[nodiscard]] std::string name() const { return label.empty() ? std::to_string(id) : label; }
   [[nodiscard]] double score_or_zero() const { return std::isfinite(score) ? score : 0; }
+  // What to show to people, and to compare with a threshold from 0 to 1.
+  [[nodiscard]] double confidence() const { return probability.value_or(score); }
 };
 
 // Scales and then shifts all coordinates, and rounds them to a tenth of a pixel.

@@ -69,6 +69,8 @@ bool has_file(const reply::ModelDetails& model, const char* prefix) {
 std::string reading_of_0_1_0(Model model) {
   model.reader.probability = answer::Probability::none;
   if (model.recognised) model.reader.detector.reset();
+  if (model.reader.detector && model.yaml.find("max_detections") == std::string::npos)
+    model.reader.detector->max_detections = answer::Detector().max_detections;
   if (model.recognised || model.reader.task == answer::Task::tensors) model.reader.task.reset();
   const auto stated =
       image::parse_preprocess(model.yaml, image::usual_preprocess(model.graph.inputs));

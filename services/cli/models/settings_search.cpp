@@ -133,6 +133,7 @@ class ViewRunner {
     answer::Sightings seen;
     seen.photo = {0, 0, 1.0 * views_[0].width, 1.0 * views_[0].height};
     seen.known = known;
+    detector.max_detections = answer::kImplausibleCount;
     HYPS_TRY(seen.in_photo, detect(detector, 0));
     if (seen.in_photo.empty() || std::ssize(seen.in_photo) == detector.max_detections) return 0.0;
     HYPS_TRY(seen.in_blank, detect(detector, kViews.size() - 1));

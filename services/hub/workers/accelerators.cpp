@@ -2,7 +2,6 @@
 
 #include <tuple>
 
-#include "common/vision/answer/agreement.hpp"
 #include "common/vision/regions/table.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -109,7 +108,7 @@ bool needs_second_opinion(const JobSummary& job, const Blob& output) {
   if (job.purpose != Purpose::recheck) return false;
   const auto result = parse_result(output.text());
   return result && result->is(ImageResult::Kind::boxes) &&
-         (result->detections.empty() || answer::is_possibly_cut(*result));
+         (result->detections.empty() || result->possibly_cut);
 }
 
 // ---- Hosts --------------------------------------------------------------------------------------

@@ -8,7 +8,6 @@
 
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
-#include "common/vision/answer/agreement.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "services/worker/accelerators/server.hpp"
 
@@ -157,11 +156,13 @@ Result<ImageResult> read_frigate_reply(std::string_view rows, const answer::Read
     result.detections.push_back(std::move(found));
   }
   std::ranges::stable_sort(result.detections, std::greater(), &Detection::score);
+  // A reply has room for only 20 boxes.
+  result.possibly_cut = table.back()[1] > 0 && !result.detections.empty();
   if (std::ssize(result.detections) > detector.max_detections) {
+    result.possibly_cut = true;
     result.detections.resize(static_cast<std::size_t>(detector.max_detections));
   }
   transform(result, {1, 1}, {});
-  if (table.back()[1] > 0) answer::mark_possibly_cut(result);
   return result;
 }
 

@@ -111,7 +111,7 @@ TEST(Agreement, AllowsForQuantisationAndACutReply) {
   crowd.detections.push_back({0, 0.7, {60, 10, 70, 40}});
   ImageResult cut = car(0.9);
   EXPECT_FALSE(agrees(crowd, cut));
-  answer::mark_possibly_cut(cut);
+  cut.possibly_cut = true;
   EXPECT_TRUE(agrees(crowd, cut));
 }
 

@@ -64,6 +64,14 @@ TEST(Likeness, OnlyAProbabilityThatBothGiveIsCompared) {
   EXPECT_EQ(likeness_of_answers(with(R"(,"probability":0.1)"), sure), Likeness::beyond);
 }
 
+TEST(Likeness, AcceptsTheMarkOfACutThatAStoredAnswerLacks) {
+  const Blob plain = Blob::copy_of(R"({"outputs":[{"digest":"0"}],"detections":[]})");
+  const Blob marked =
+      Blob::copy_of(R"({"outputs":[{"digest":"0"}],"detections":[],"possibly_cut":true})");
+  EXPECT_EQ(likeness_of_answers(marked, plain), Likeness::same);
+  EXPECT_EQ(likeness_of_answers(plain, marked), Likeness::beyond);
+}
+
 TEST(Likeness, OfAnswers) {
   const Blob known = answer("00", 0.9, "a", 0.1);
   EXPECT_EQ(likeness_of_answers(known, known), Likeness::same);
