@@ -8,7 +8,7 @@
 #include <span>
 
 #include "common/vision/answer/not_finite.hpp"
-#include "common/vision/answer/portable_math.hpp"
+#include "common/vision/types/portable_math.hpp"
 
 namespace hyps::answer {
 namespace {

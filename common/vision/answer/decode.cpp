@@ -10,8 +10,8 @@
 
 #include "common/vision/answer/candidates.hpp"
 #include "common/vision/answer/not_finite.hpp"
-#include "common/vision/answer/portable_math.hpp"
 #include "common/vision/answer/rows.hpp"
+#include "common/vision/types/portable_math.hpp"
 
 namespace hyps::answer {
 namespace {

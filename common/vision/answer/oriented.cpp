@@ -3,7 +3,7 @@
 #include <cmath>
 
 #include "common/vision/answer/candidates.hpp"
-#include "common/vision/answer/portable_math.hpp"
+#include "common/vision/types/portable_math.hpp"
 
 namespace hyps::answer {
 namespace {

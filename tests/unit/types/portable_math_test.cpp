@@ -1,10 +1,10 @@
-#include "common/vision/answer/portable_math.hpp"
+#include "common/vision/types/portable_math.hpp"
 
 #include <gtest/gtest.h>
 
 #include <cmath>
 
-namespace hyps::answer {
+namespace hyps {
 namespace {
 
 TEST(PortableMath, IsCloseToTheStandardFunctions) {
@@ -29,4 +29,4 @@ TEST(PortableMath, HandlesTheExtremes) {
 }
 
 }  // namespace
-}  // namespace hyps::answer
+}  // namespace hyps

@@ -1,4 +1,4 @@
-#include "common/vision/answer/portable_math.hpp"
+#include "common/vision/types/portable_math.hpp"
 
 #include <array>
 #include <bit>
@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <numbers>
 
-namespace hyps::answer::portable {
+namespace hyps::portable {
 namespace {
 
 constexpr auto kInverseFactorials = [] {
@@ -64,4 +64,4 @@ double atan2(double y, double x) {
 
 double hypot(double x, double y) { return std::sqrt(x * x + y * y); }
 
-}  // namespace hyps::answer::portable
+}  // namespace hyps::portable
