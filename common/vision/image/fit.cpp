@@ -3,11 +3,25 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 namespace hyps::image {
 namespace {
 
 Error misfit(const std::string& why) { return {ErrorKind::invalid, "preprocess: " + why}; }
+
+// Ultralytics and YOLOX scale both sides in floating point. A half rounds to the even neighbour,
+// and rounding down can take a pixel from the longer side too.
+Size letterboxed_for_opencv(const Size& image, const Target& target, bool is_nearest) {
+  const auto width = static_cast<double>(image.width);
+  const auto height = static_cast<double>(image.height);
+  const double factor = std::min(static_cast<double>(target.width) / width,
+                                 static_cast<double>(target.height) / height);
+  const auto whole = [is_nearest](double side) {
+    return static_cast<std::int64_t>(std::max(1.0, is_nearest ? std::rint(side) : side));
+  };
+  return {whole(width * factor), whole(height * factor)};
+}
 
 // Of the whole picture after the resize.
 Size resized(const Size& image, const Preprocess& settings, const Target& target) {
@@ -26,6 +40,9 @@ Size resized(const Size& image, const Preprocess& settings, const Target& target
     case Preprocess::Resize::stretch:
       return {own ? target.width : size, own ? target.height : size};
     case Preprocess::Resize::letterbox: {
+      if (settings.filter == Filter::opencv) {
+        return letterboxed_for_opencv(image, target, is_nearest);
+      }
       // As large as fits; a thin picture keeps a pixel.
       const bool is_wide = image.width * target.height >= image.height * target.width;
       const std::int64_t one = 1;

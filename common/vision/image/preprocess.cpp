@@ -70,19 +70,14 @@ Blob normalised(const Pixels& pixels, const Fit& fit, const Target& target,
   return {values, std::as_bytes(std::span(values.get(), count))};
 }
 
-// The same side of the picture as it is stored: its weights are mirrored, too.
-Axis stored(Axis axis, bool is_mirrored) {
-  if (is_mirrored) axis.first = axis.target - axis.first - axis.count;
-  return axis;
-}
-
 // The picture is resized as it is stored, in the order of directions that it has upright, and
 // turned then.
-Resizer resizer_of(const Fit& fit, const Turn& turn, int channels) {
-  const Axis x = stored(fit.x.axis, turn.mirrors_x);
-  const Axis y = stored(fit.y.axis, turn.mirrors_y);
-  if (turn.swaps) return {y, x, channels, Resizer::First::vertical};
-  return {x, y, channels, Resizer::First::horizontal};
+Resizer resizer_of(Fit fit, const Turn& turn, const Preprocess& settings) {
+  fit.x.axis.is_mirrored = turn.mirrors_x;
+  fit.y.axis.is_mirrored = turn.mirrors_y;
+  const int channels = settings.gray ? 1 : 3;
+  if (turn.swaps) return {fit.y.axis, fit.x.axis, channels, settings.filter, Direction::vertical};
+  return {fit.x.axis, fit.y.axis, channels, settings.filter, Direction::horizontal};
 }
 
 Pixels turned(Pixels pixels, const Turn& turn) {
@@ -156,7 +151,7 @@ class Preparation {
         fit_(fit),
         target_(target),
         settings_(settings),
-        resizer_(resizer_of(fit, turn, settings.gray ? 1 : 3)),
+        resizer_(resizer_of(fit, turn, settings)),
         luma_(settings.gray ? static_cast<std::size_t>(stored.width) : 0) {}
 
   Turn turn_;

@@ -1,11 +1,15 @@
-// Antialiased bilinear resize in integers: the same bits everywhere, and PIL's values (README.md).
-// The picture comes row by row; of it only those rows are held that the next row of the result
-// needs.
+// Resizes with the values of Pillow or OpenCV, and with the same bits everywhere (README.md). The
+// image comes row by row, and only the rows that the next row of the result needs are held.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <utility>
 #include <vector>
+
+#include "common/vision/image/row_filter.hpp"
+#include "common/vision/image/taps.hpp"
 
 namespace hyps::image {
 
@@ -16,36 +20,11 @@ struct Pixels {
   std::vector<std::uint8_t> data;  // interleaved
 };
 
-// One direction of a resize: `source` pixels become `target`, of which only `count` from `first` on
-// are wanted.
-struct Axis {
-  std::int64_t source = 1;
-  std::int64_t target = 1;
-  std::int64_t first = 0;
-  std::int64_t count = 1;
-};
-
-// The source pixels that make one target pixel, with weights that sum to 2^22.
-struct Taps {
-  std::int64_t first = 0;
-  std::vector<std::int32_t> weights;
-};
-
-// The taps of all target columns, filled up with zeros to the same number.
-struct Filter {
-  std::pair<std::int64_t, std::int64_t> source;  // the range of columns that it reads
-  std::size_t taps = 0;
-  std::vector<std::size_t> firsts;  // relative to that range
-  std::vector<std::int32_t> weights;
-};
-
 class Resizer {
  public:
-  // The direction that is resized first; its values are rounded to 8 bits before the other one.
-  enum class First { horizontal, vertical };
-
+  // `first` is the direction that is resized first, which is horizontal in the upright image.
   // REQUIRES: x.source and y.source are the picture's sides; first + count <= target < 2^31.
-  Resizer(const Axis& x, const Axis& y, int channels, First order);
+  Resizer(const Axis& x, const Axis& y, int channels, Filter filter, Direction first);
 
   [[nodiscard]] std::int64_t held_bytes() const;  // besides the result
   // The next row of the picture, from above.
@@ -55,23 +34,14 @@ class Resizer {
 
  private:
   [[nodiscard]] std::uint8_t* held_row(std::int64_t source);
-  [[nodiscard]] std::size_t line() const {
-    return columns_.firsts.size() * static_cast<std::size_t>(result_.channels);
-  }
-  [[nodiscard]] std::size_t sums_size() const;
-  [[nodiscard]] std::size_t widened_size() const;
-  void resize_row(const std::uint8_t* source, std::uint8_t* target);
   void finish_row();
 
-  First order_;
-  Filter columns_;
-  std::vector<Taps> rows_;
-  std::size_t stride_;     // of a row between the two directions
-  std::size_t most_held_;  // rows
+  std::int64_t last_row_;                  // Of the source.
+  std::vector<Taps> rows_;                 // Empty if the result is.
+  std::unique_ptr<RowFilter> row_filter_;  // Null if the result is empty.
+  std::size_t most_held_ = 0;              // In rows.
   std::vector<std::uint8_t> held_;
-  std::vector<std::int32_t> sums_;
-  std::vector<std::int32_t> widened_;  // a source row
-  std::vector<std::uint8_t> between_;
+  std::vector<const std::uint8_t*> window_;  // The held rows that make one row of the result.
   std::int64_t added_ = 0;
   std::size_t finished_ = 0;
   Pixels result_;

@@ -20,7 +20,7 @@ Result<std::string> shrink(const Blob& payload, std::int64_t longest_side,
     const std::int64_t target = longest > longest_side ? small : side;
     return Axis{side, target, 0, target};
   };
-  Resizer resizer(axis(width), axis(height), 3, Resizer::First::horizontal);
+  Resizer resizer(axis(width), axis(height), 3, Filter::bilinear, Direction::horizontal);
   HYPS_CHECK(read_within({most_bytes, resizer.held_bytes()}, *decoder,
                          [&](const std::uint8_t* row) { resizer.add(row); }));
   const Pixels stored = resizer.take();

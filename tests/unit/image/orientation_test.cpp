@@ -55,8 +55,15 @@ TEST(Orientation, TurnsAPictureAsViewersDo) {
 }
 
 std::vector<std::string> settings_of_all_kinds() {
-  return {"size: 20\n", "size: 20\nrounding: torchvision\n", "resize: stretch\nsize: 19\n",
-          "resize: letterbox\nchannels: gray\n", "resize: letterbox\nplace: corner\n"};
+  std::vector<std::string> all;
+  for (const char* filter : enum_names(Preprocess::Filter())) {
+    for (const char* yaml :
+         {"size: 20\n", "size: 20\nrounding: torchvision\n", "resize: stretch\nsize: 19\n",
+          "resize: letterbox\nchannels: gray\n", "resize: letterbox\nplace: corner\n"}) {
+      all.push_back(std::string(yaml) + "filter: " + filter);
+    }
+  }
+  return all;
 }
 
 // As PIL's exif_transpose and then its resize give it. The picture comes as file and as pixels.

@@ -10,6 +10,9 @@
 namespace hyps::image {
 namespace {
 
+constexpr Filter kFilters[] = {Filter::nearest, Filter::lanczos, Filter::bilinear, Filter::bicubic,
+                               Filter::box,     Filter::hamming, Filter::opencv};
+
 Pixels random_pixels(int width, int height, int channels, std::uint64_t seed) {
   Pixels pixels{width, height, channels, {}};
   Random random(seed);
@@ -19,9 +22,9 @@ Pixels random_pixels(int width, int height, int channels, std::uint64_t seed) {
   return pixels;
 }
 
-Pixels resize(const Pixels& picture, const Axis& x, const Axis& y,
-              Resizer::First order = Resizer::First::horizontal) {
-  Resizer resizer(x, y, picture.channels, order);
+Pixels resize(const Pixels& picture, const Axis& x, const Axis& y, Filter filter = Filter::bilinear,
+              Direction first = Direction::horizontal) {
+  Resizer resizer(x, y, picture.channels, filter, first);
   const std::size_t stride = picture.data.size() / static_cast<std::size_t>(picture.height);
   for (std::size_t at = 0; at < picture.data.size(); at += stride) {
     resizer.add(picture.data.data() + at);
@@ -105,20 +108,27 @@ TEST(Resize, VerticalFirstIsHorizontalFirstOfTheTransposed) {
     const Pixels picture = random_pixels(width, height, 3, 5);
     const Axis x{width, 25, 4, 20};
     const Axis y{height, 17, 0, 11};
-    EXPECT_EQ(resize(picture, x, y, Resizer::First::vertical).data,
-              transposed(resize(transposed(picture), y, x)).data)
-        << width << "x" << height;
+    for (const Filter filter : kFilters) {
+      EXPECT_EQ(resize(picture, x, y, filter, Direction::vertical).data,
+                transposed(resize(transposed(picture), y, x, filter)).data)
+          << width << "x" << height;
+    }
   }
 }
 
 // A picture is never held as a whole, however it is shaped; a photo's rows are few.
 TEST(Resize, HoldsFewRows) {
   constexpr std::int64_t kMega = 1'000'000;
-  using First = Resizer::First;
-  EXPECT_LT(Resizer(whole(4032, 341), whole(3024, 256), 3, First::horizontal).held_bytes(), kMega);
-  EXPECT_LT(Resizer(whole(4032, 341), whole(3024, 256), 3, First::vertical).held_bytes(), kMega);
-  EXPECT_LT(Resizer(whole(65500, 224), whole(1, 224), 3, First::vertical).held_bytes(), 2 * kMega);
-  EXPECT_LT(Resizer(whole(1, 224), whole(65500, 224), 3, First::horizontal).held_bytes(), kMega);
+  for (const Filter filter : kFilters) {
+    const auto held = [filter](const Axis& x, const Axis& y, Direction first) {
+      return Resizer(x, y, 3, filter, first).held_bytes();
+    };
+    EXPECT_LT(held(whole(4032, 341), whole(3024, 256), Direction::horizontal), kMega);
+    EXPECT_LT(held(whole(4032, 341), whole(3024, 256), Direction::vertical), kMega);
+    EXPECT_LT(held(whole(1, 224), whole(65500, 224), Direction::horizontal),
+              filter == Filter::lanczos ? 2 * kMega : kMega);
+    EXPECT_LT(held(whole(65500, 224), whole(1, 224), Direction::vertical), 2 * kMega);
+  }
 }
 
 TEST(Resize, OfTheSameSizeChangesNothing) {
@@ -129,8 +139,10 @@ TEST(Resize, OfTheSameSizeChangesNothing) {
 TEST(Resize, KeepsAFlatColour) {
   const Pixels flat{19, 13, 3, std::vector<std::uint8_t>(19 * 13 * 3, 200)};
   for (const std::int64_t side : {1, 7, 13, 64}) {
-    for (const std::uint8_t value : resize(flat, whole(19, side), whole(13, side)).data) {
-      ASSERT_EQ(value, 200);
+    for (const Filter filter : kFilters) {
+      for (const std::uint8_t value : resize(flat, whole(19, side), whole(13, side), filter).data) {
+        ASSERT_EQ(value, 200);
+      }
     }
   }
 }
@@ -156,10 +168,12 @@ TEST(Resize, AveragesWhenItShrinksByAWholeFactor) {
 
 TEST(Resize, TakesTheLongestAndThinnestPictures) {
   const Pixels line = random_pixels(65500, 1, 3, 3);
-  const Pixels window = resize(line, {65500, 65500LL * 224, 65500LL * 112, 224}, whole(1, 224));
-  EXPECT_EQ(window.data.size(), 224U * 224 * 3);
   const Pixels column = random_pixels(1, 65500, 3, 4);
-  EXPECT_EQ(resize(column, whole(1, 64), whole(65500, 64)).data.size(), 64U * 64 * 3);
+  const Axis middle{65500, 65500LL * 224, 65500LL * 112, 224};
+  for (const Filter filter : kFilters) {
+    EXPECT_EQ(resize(line, middle, whole(1, 224), filter).data.size(), 224U * 224 * 3);
+    EXPECT_EQ(resize(column, whole(1, 64), whole(65500, 64), filter).data.size(), 64U * 64 * 3);
+  }
 }
 
 }  // namespace

@@ -56,6 +56,22 @@ TEST(Rows, are_those_of_the_whole_however_it_is_read) {
   }
 }
 
+TEST(Rows, are_those_of_the_whole_with_each_filter) {
+  const cnn::Value input{"x", cnn::DType::f32, {1, 3, 19, 16}};
+  for (const char* filter : enum_names(Preprocess::Filter())) {
+    const auto settings =
+        parse_preprocess(fmt::format("resize: letterbox\norientation: exif\nfilter: {}", filter));
+    for (const auto& [width, height] : {std::pair{41, 23}, {7, 6}}) {
+      for (const int orientation : {1, 3, 6}) {
+        SCOPED_TRACE(fmt::format("{} {}x{}, orientation {}", filter, width, height, orientation));
+        const std::string file = png_of(noise(width, height, 7), Png::rgb);
+        expect_rows_of_whole(Blob::of(with_exif(file, exif_of(orientation))), settings.value(),
+                             input);
+      }
+    }
+  }
+}
+
 TEST(Rows, of_a_tensor_that_was_sent) {
   const cnn::Value input{"x", cnn::DType::f32, {1, 2, 5, 4}};
   std::vector<float> numbers(40);
