@@ -84,4 +84,11 @@ void Config::require_empty(const char* key, const std::vector<std::string>& harm
   }
 }
 
+void Config::require_last(const char* key, const std::vector<nlohmann::json>& choices) const {
+  const nlohmann::json* list = find(key);
+  if (list == nullptr) return;
+  if (!list->is_array() || list->empty() || std::ranges::count(choices, list->back()) == 0)
+    refuse(key);
+}
+
 }  // namespace hyps::pretrained

@@ -25,6 +25,8 @@ class Config {
   [[nodiscard]] Config section(const char* key) const;
   // Refuses a list or an object that has entries other than the harmless ones.
   void require_empty(const char* key, const std::vector<std::string>& harmless = {}) const;
+  // Refuses a list that ends with none of the choices.
+  void require_last(const char* key, const std::vector<nlohmann::json>& choices) const;
   [[noreturn]] void refuse(const char* key) const;
 
  private:

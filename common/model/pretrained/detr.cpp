@@ -39,6 +39,10 @@ class Detr {
   Outputs build() {
     s_.config.choice("position_embedding_type", {"sine"});
     if (width_ % 4 != 0) s_.config.refuse("d_model");
+    // Transformers 5 can save its own names for the tensors.
+    s_.weights.rename({{"model.backbone.model.", "model.backbone.conv_encoder.model."},
+                       {".o_proj.", ".out_proj."},
+                       {".mlp.fc", ".fc"}});
     const Sequence image = encode(backbone("model.backbone.conv_encoder.model."));
     const zoo::Map x = decode(image);
     const zoo::Map logits = s_.output("logits", s_.linear("class_labels_classifier", x));
@@ -58,22 +62,39 @@ class Detr {
     zoo::Map positions;
   };
 
+  // Transformers 5 writes only backbone_config, which overrides the older keys.
   FeatureMap backbone(const std::string& prefix) {
-    const bool is_dilated = s_.config.flag("dilation", false);
-    s_.config.require_empty("backbone_kwargs", {"in_chans", "out_indices", "output_stride"});
-    if (!s_.config.flag("use_timm_backbone", true)) {
-      if (is_dilated) s_.config.refuse("dilation");
-      const Config own = s_.config.section("backbone_config");
-      own.choice("model_type", {"resnet"});
-      return transformers_resnet_body(s_, prefix, own);
+    const Config& config = s_.config;
+    const Config own = config.section("backbone_config");
+    if (config.has("backbone_config")) {
+      if (own.choice("model_type", {"resnet", "timm_backbone"}) == "resnet")
+        return transformers_resnet_body(s_, prefix, own);
+      if (!own.flag("features_only", true)) own.refuse("features_only");
+      return timm_backbone(prefix, own, own, 32);
     }
-    if (!is_timm_resnet(s_.config.text("backbone", "resnet50"))) s_.config.refuse("backbone");
-    const Config arguments = s_.config.section("backbone_kwargs");
+    config.require_empty("backbone_kwargs", {"in_chans", "out_indices", "output_stride"});
+    const bool is_dilated = config.flag("dilation", false);
+    if (config.flag("use_timm_backbone", true))
+      return timm_backbone(prefix, config, config.section("backbone_kwargs"), is_dilated ? 16 : 32);
+    // The backbone's config is then that of another repository.
+    if (is_dilated) config.refuse("dilation");
+    config.choice("backbone",
+                  {"microsoft/resnet-50", "microsoft/resnet-101", "microsoft/resnet-152"});
+    return transformers_resnet_body(s_, prefix, own);
+  }
+
+  FeatureMap timm_backbone(const std::string& prefix, const Config& named, const Config& arguments,
+                           std::int64_t usual_stride) {
+    const std::string name = named.text("backbone", "resnet50");
+    if (!is_timm_resnet(name.substr(0, name.find('.')))) named.refuse("backbone");
+    arguments.require_last("out_indices", {4, -1});
+    const std::int64_t stride = arguments.count("output_stride", usual_stride);
     const bool pools_shortcuts = s_.weights.has(prefix + "layer4.0.downsample.2.weight");
-    if (is_dilated && pools_shortcuts) s_.config.refuse("dilation");
-    if (!is_dilated && arguments.count("output_stride", 32) != 32)
+    if (stride != 32 && (stride != 16 || pools_shortcuts)) {
+      if (!arguments.has("output_stride")) s_.config.refuse("dilation");
       arguments.refuse("output_stride");
-    return timm_resnet_body(s_, prefix, is_dilated);
+    }
+    return timm_resnet_body(s_, prefix, stride == 16);
   }
 
   Sequence encode(const FeatureMap& features) {

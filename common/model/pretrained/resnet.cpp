@@ -96,7 +96,8 @@ FeatureMap transformers_resnet_body(const Source& s, const std::string& prefix,
     return s.weights.has(name(stage, block) + "layer.0.convolution.weight");
   };
   constexpr int kMaxStages = 8;
-  for (int stage = 0; stage < kMaxStages && exists(stage, 0); ++stage) {
+  int stage = 0;
+  for (; stage < kMaxStages && exists(stage, 0); ++stage) {
     std::int64_t stride = stage > 0 || config.flag("downsample_in_first_stage", false) ? 2 : 1;
     x.stride *= stride;
     for (int block = 0; exists(stage, block); ++block, stride = 1) {
@@ -110,6 +111,10 @@ FeatureMap transformers_resnet_body(const Source& s, const std::string& prefix,
           s, at, branch,
           projects ? add_unit(s, transformers_unit(at + "shortcut", stride), x.map) : x.map);
     }
+  }
+  if (s.class_name.starts_with("Detr")) {  // A backbone may end before its last stage.
+    config.require_last("out_features", {fmt::format("stage{}", stage)});
+    config.require_last("out_indices", {stage, -1});
   }
   return x;
 }
@@ -145,7 +150,12 @@ FeatureMap timm_resnet_body(const Source& s, const std::string& prefix, bool is_
 
 Outputs timm_resnet(const Source& s) {
   s.config.choice("global_pool", {"avg"});
-  s.config.require_empty("model_args", {"num_classes", "in_chans", "drop_rate", "drop_path_rate"});
+  s.config.section("model_args").choice("global_pool", {"avg"});
+  // The others matter only for training, or show in the weights.
+  s.config.require_empty(
+      "model_args", {"global_pool", "num_classes", "in_chans", "layers", "channels", "drop_rate",
+                     "drop_path_rate", "drop_block_rate", "zero_init_last"});
+  s.weights.rename({{"timm_model.", ""}});  // Transformers wraps the model.
   const Map x = add_pool(s, timm_resnet_body(s, "", /*is_dilated=*/false).map);
   return {s.weights.has("fc.weight") ? s.output("logits", s.classifier("fc", x))
                                      : s.output("pooler_output", x)};

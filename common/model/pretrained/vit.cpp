@@ -23,6 +23,15 @@ class VisionTransformer {
 
   Outputs build() {
     s_.config.require_empty("pruned_heads");
+    if (!is_dino_) {  // Transformers 5 can save its own names for the tensors.
+      s_.weights.rename({{prefix_ + "layers.", prefix_ + "encoder.layer."},
+                         {".q_proj.", ".attention.query."},
+                         {".k_proj.", ".attention.key."},
+                         {".v_proj.", ".attention.value."},
+                         {".o_proj.", ".output.dense."},
+                         {".mlp.fc1.", ".intermediate.dense."},
+                         {".mlp.fc2.", ".output.dense."}});
+    }
     s_.weights.ignore(prefix_ + "embeddings.mask_token");
     s_.weights.ignore(prefix_ + "pooler.");
     Map x = embed(prefix_ + "embeddings.");

@@ -91,6 +91,20 @@ cnn::Tensor Weights::get_transposed(const std::string& name, std::int64_t rows,
   return keep({columns, rows}, std::move(transposed));
 }
 
+void Weights::rename(const std::vector<std::pair<std::string, std::string>>& parts) {
+  StoredTensors renamed;
+  for (const auto& [stored, tensor] : tensors_) {
+    std::string name = stored;
+    for (const auto& [from, to] : parts) {
+      if (const std::size_t at = name.find(from); at != std::string::npos)
+        name.replace(at, from.size(), to);
+    }
+    if (!renamed.emplace(name, tensor).second)
+      throw invalid("the weights hold the tensor " + printable(name) + " under two names");
+  }
+  tensors_ = std::move(renamed);
+}
+
 void Weights::ignore(const std::string& prefix) {
   for (const auto& [name, tensor] : tensors_) {
     if (name.starts_with(prefix)) used_.insert(name);

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <set>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "common/model/pretrained/pretrained.hpp"
 #include "common/model/pretrained/safetensors.hpp"
@@ -19,6 +22,8 @@ class Weights final : public zoo::TrainedWeights {
 
   [[nodiscard]] bool has(const std::string& name) const { return tensors_.contains(name); }
   [[nodiscard]] const cnn::Shape& shape_of(const std::string& name, std::size_t rank) const;
+  // In each tensor's name, replaces the first part of each pair with the second.
+  void rename(const std::vector<std::pair<std::string, std::string>>& parts);
   // Inference does not need the tensors whose names have this prefix.
   void ignore(const std::string& prefix);
   void check_all_used() const;
