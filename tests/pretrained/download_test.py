@@ -138,16 +138,20 @@ class Download(unittest.TestCase):
         self.assertIn("optimum-cli export onnx --model me/tiny.v1", self.inspect(fails=True))
         self.assertEqual(self.downloads(), [])
 
-    def test_an_onnx_file_is_preferred(self):
+    def test_an_export_is_used_only_if_it_is_named_or_the_network_cannot_be_built(self):
         onnx.save(onnx.load(SHAPES), str(self.site.home / "a.onnx"), save_as_external_data=True,
                   location="a.data")
         self.hub.files |= {"onnx/model.onnx": (self.site.home / "a.onnx").read_bytes(),
                            "onnx/a.data": (self.site.home / "a.data").read_bytes(),
                            "onnx/other.onnx": SHAPES.read_bytes()}
-        self.inspect()
+        self.assertIn("for the export, append /onnx/model.onnx", self.inspect())
+        self.inspect("hf:me/tiny.v1/model.safetensors")
         self.inspect("hf:me/tiny.v1/onnx/other.onnx")
+        self.hub.files |= files_of(VIT, architectures=["SwinForImageClassification"])
+        self.assertIn("using the export onnx/model.onnx", self.inspect("hf:me/swin"))
         self.assertEqual([path for path, _ in self.downloads()],
-                         ["/cdn/onnx/model.onnx", "/cdn/onnx/a.data", "/cdn/onnx/other.onnx"])
+                         ["/cdn/model.safetensors", "/cdn/onnx/other.onnx", "/cdn/onnx/model.onnx",
+                          "/cdn/onnx/a.data"])
 
     def test_it_is_the_second_model_of_run(self):
         detector = SHAPES.with_name("traffic.onnx")

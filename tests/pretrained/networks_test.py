@@ -116,7 +116,7 @@ class Networks(unittest.TestCase):
         self.assertEqual(found["settings"]["size"],
                          {"value": "71", "source": "config.json", "guess": False})
         self.assertEqual(found["settings"]["deviation"]["value"], "[0.25, 0.25, 0.25]")
-        self.assertIn("bilinearly", found["warnings"][0])
+        self.assertEqual(found["warnings"], [])
         top = self.site.json("run", folder, "--input", ROOT / "models/images/star.jpg")["top"]
         self.assertEqual({one["label"] for one in top}, {"a", "bee", "c"})
 

@@ -203,17 +203,29 @@ class Folders(Base):
         self.configure("DetrForObjectDetection", "ab", do_normalize=False)
         self.finds({"id": 1, "label": "b", "score": 0.75, "box": [32, 16, 96, 48]})
 
-    def test_files_that_do_not_fit_are_ignored_with_a_warning(self):
-        self.model(columns(84, CENTRED + SCORES))
-        self.configure("ViTForImageClassification", "ab", size="large")
-        for text in "preprocessor_config.json is not understood", "config.json do not fit":
-            self.says(text, code=0)
-        self.assertEqual(len(self.result()["detections"]), 1)
+    def test_files_that_cannot_be_read_or_applied_are_an_error(self):
+        self.model([SCORES], sees=(COLOUR / 255 - 0.5) * 4)
+        for processor, words in (({"size": "large"}, "cannot read preprocessor_config.json"),
+                                 ({"do_solarize": True}, "cannot apply 'do_solarize'"),
+                                 ({"keep_aspect_ratio": True}, "'keep_aspect_ratio'"),
+                                 ({"size": {"shortest_edge": 64}}, "without a crop"),
+                                 ({"size": 60, "crop_size": 64}, "larger than the resized"),
+                                 ({"image_processor_type": "MyImageProcessor"}, "steps of My")):
+            self.configure("ViTForImageClassification", "abc", **processor)
+            self.says(words)
+            self.write("m.yaml", "resize: stretch\nsize: 0")
+            self.assertEqual(self.result()["top"][0]["score"], 0.75)
+            (self.home / "m.yaml").unlink()
+        for name in "preprocessor_config.json", "processor_config.json", "config.json":
+            self.configure("ViTForImageClassification", "abc")
+            self.write(name, '{"size": 64,}')
+            self.says("cannot read " + name)
+            (self.home / name).unlink()
 
     def test_another_models_files_change_nothing(self):
         self.model(columns(84, CENTRED + SCORES))
         expected = self.result()
-        self.configure("ViTForImageClassification", "ab")
+        self.configure("ViTForImageClassification", "ab", do_solarize=True)
         for name in "config.json", "preprocessor_config.json":
             self.says("describe another model", code=0)
             self.assertEqual(self.result(), expected)
@@ -221,18 +233,17 @@ class Folders(Base):
 
     def test_each_form_of_a_processor(self):
         usual = (COLOUR / 255 - 0.5) * 4
-        for processor, pixels in (({"size": {"max_height": 64, "max_width": 64}}, usual),
+        for processor, pixels in (({"size": [64, 64]}, usual),
                                   ({"include_top": True}, usual * 4),
                                   ({"rescale_offset": True}, usual - 4),
                                   ({"crop_size": None, "do_center_crop": None}, usual)):
             self.model([SCORES], sees=pixels)
-            self.configure("ViTForImageClassification", "abc", do_solarize=True, **processor)
+            self.configure("ViTForImageClassification", "abc", **processor)
             self.assertEqual(self.result()["top"][0]["score"], 0.75, processor)
         file = self.home / "preprocessor_config.json"
         self.write("processor_config.json", f'{{"image_processor": {file.read_text()}}}')
-        file.unlink()
+        file.write_text('{"size": 64}')
         self.assertEqual(self.result()["top"][0]["score"], 0.75)
-        self.says("omits the step 'do_solarize' of processor_config.json", code=0)
 
 
 class Large(Base):

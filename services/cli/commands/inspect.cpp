@@ -104,9 +104,6 @@ Result<Inspection> inspect_model(const ModelFiles& files) {
   for (const auto& part : plan.partitions)
     found.memory_bytes = std::max(found.memory_bytes, part.memory_bytes());
   if (!model.guessed.empty()) found.warnings.emplace_back(guess_notice(model));
-  if (model.inherited.contains("resize") && !model.transformers.is_bilinear)
-    found.warnings.emplace_back(
-        "hyps resizes bilinearly, unlike the model's own library, so scores differ slightly");
   if (model.inherited.contains("resize") && model.transformers.model_type == "detr")
     found.warnings.emplace_back(
         "hyps stretches each image to the input, whereas Transformers keeps its proportions; "

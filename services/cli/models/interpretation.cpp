@@ -23,7 +23,9 @@ void choose_labels(Model& model) {
   };
   const auto& detector = model.reader.detector;
   std::vector<std::string> names;
-  if (!model.labels_text.empty()) {
+  if (model.labels_path == kConfigFile) {
+    names = answer::parse_labels(model.labels_text);  // A number is part of its name there.
+  } else if (!model.labels_text.empty()) {
     const auto lines = answer::parse_labels(model.labels_text);
     names = answer::numbered_labels(lines);
     // In "1 euro", "2 euros" the numbers are part of the names.
@@ -81,10 +83,7 @@ Status read_reading(const std::string& yaml, Model& model) {
 Status inherit_settings(Model& model, bool with_task) {
   const TransformersFiles& files = model.transformers;
   const auto& inputs = model.graph.inputs;
-  if (inputs.size() != 1 || inputs[0].shape.size() != 4 || inputs[0].shape[1] != 3 ||
-      inputs[0].type != cnn::DType::f32) {
-    return {};
-  }
+  if (!files.apply_to(inputs)) return {};
   HYPS_TRY(const answer::StatedKeys stated, answer::stated_keys(model.yaml));
   std::string lines;
   const auto inherit = [&](const TransformersFiles::Keys& keys, const char* file,
@@ -128,8 +127,8 @@ std::string why_files_are_foreign(const Model& model, const Result<Model>& with_
   const TransformersFiles& files = model.transformers;
   const auto& inputs = model.graph.inputs;
   // The exporter of Transformers gives the input this name.
-  if (files.values.empty() || inputs.size() != 1 || inputs[0].shape.size() != 4 ||
-      inputs[0].name == "pixel_values")
+  if ((files.values.empty() && files.problems.empty()) || inputs.size() != 1 ||
+      inputs[0].shape.size() != 4 || inputs[0].name == "pixel_values")
     return {};
   Model alone = model;
   if (!apply_settings(alone)) return {};
@@ -141,7 +140,8 @@ std::string why_files_are_foreign(const Model& model, const Result<Model>& with_
         family.ends_with("detr") ? with_files.ok() : files.model_type.starts_with("yolov");
     if (!fits) return "this one has the outputs of " + family;
   }
-  if (config_fits || (inputs[0].shape[2] == files.height && inputs[0].shape[3] == files.width))
+  if (config_fits || files.height == 0 ||
+      (inputs[0].shape[2] == files.height && inputs[0].shape[3] == files.width))
     return {};
   return fmt::format("they are for images of {} x {}", files.width, files.height);
 }
@@ -158,6 +158,7 @@ Result<Model> load_model(const ModelFiles& files) {
     model.transformers = {};
     return with_settings(std::move(model), /*with_task=*/false);
   }
+  HYPS_CHECK(model.transformers.check(model.graph.inputs, model.yaml));
   if (whole || (model.transformers.task.empty() && model.transformers.labels.empty())) return whole;
   // The folder's config.json may describe another of its models.
   model.warnings.push_back(fmt::format("the task and labels in {} do not fit and are ignored: {}",

@@ -178,7 +178,7 @@ Result<Model> load_network(const ModelFiles& files) {
   HYPS_CHECK(read_yaml_file(files.preprocess, stem, model));
   if (const Status read = read_option_keys(model); !read)
     return read.error().about(model.yaml_path);
-  model.transformers = read_transformers_files(model.file, model.warnings);
+  model.transformers = read_transformers_files(model.file);
   if (source.has_safetensors) {
     if (const Status built = build_from_safetensors(model); !built)
       return built.error().about(files.model);

@@ -23,18 +23,45 @@ constexpr std::string_view kScheme = "hf:";
 constexpr const char* kImageNetRepository = "microsoft/resnet-50";
 constexpr const char* kImageNetCommit = "34c2154c194f829b11125337b98c8f5f9965ff19";
 
-// Returns the ONNX file to use, or "" if the network is to be built from safetensors.
+constexpr const char* kAdapterFile = "adapter_config.json";
+
+bool is_safetensors(const std::string& file) {
+  return file == kWeightsFile || file == kWeightsIndex;
+}
+
+// Returns "" unless there is a config.json with one of these files.
+std::string weights_among(const std::set<std::string>& files,
+                          std::initializer_list<const char*> names) {
+  for (const char* name : names) {
+    if (files.contains(kConfigFile) && files.contains(name)) return name;
+  }
+  return "";
+}
+
+std::string safetensors_among(const std::set<std::string>& files) {
+  return weights_among(files, {kWeightsFile, kWeightsIndex});
+}
+
+// Prefers the usual ONNX file to the safetensors, and those to a variant such as model_q4.onnx.
 Result<std::string> choose_file(const std::set<std::string>& files, const std::string& origin) {
-  std::vector<std::string> exports;
+  const std::string safetensors = safetensors_among(files);
+  if (files.contains(kAdapterFile)) {
+    return invalid(fmt::format(
+        "it has an adapter, such as LoRA, which hyps does not apply. Merge that into its base "
+        "model with PEFT's `model.merge_and_unload().save_pretrained(\"merged\")`, save the image "
+        "processor there too, and give hyps that folder{}",
+        safetensors.empty() ? "" : ". For the base model alone, append /" + safetensors));
+  }
   for (const char* usual : {"model.onnx", "onnx/model.onnx"}) {
     if (files.contains(usual)) return std::string(usual);
   }
+  std::vector<std::string> exports;
   std::ranges::copy_if(files, std::back_inserter(exports),
                        [](const std::string& file) { return file.ends_with(".onnx"); });
-  if (exports.size() == 1) return exports.front();
-  if (files.contains(kConfigFile) &&
-      (files.contains(kWeightsFile) || files.contains(kWeightsIndex)))
-    return std::string();
+  if (exports.size() == 1 &&
+      (safetensors.empty() || !fs::path(exports[0]).filename().string().starts_with("model_")))
+    return exports[0];
+  if (!safetensors.empty()) return safetensors;
   if (!exports.empty())
     return invalid(
         fmt::format("it has several ONNX files; append one of /{}", fmt::join(exports, ", /")));
@@ -45,10 +72,11 @@ Result<std::string> choose_file(const std::set<std::string>& files, const std::s
   }
   if (!files.contains(kConfigFile))
     return invalid("it has neither an ONNX file, nor config.json with model.safetensors");
-  return with_export_advice({ErrorKind::unsupported,
-                             "it has no model.safetensors, and hyps never loads PyTorch's pickles, "
-                             "because they can run code"},
-                            origin);
+  return with_export_advice(
+      {ErrorKind::unsupported,
+       "it has no model.safetensors, and hyps never loads PyTorch's pickles, because they can run "
+       "code. If a pull request on Hugging Face adds that file, append @refs/pr/NUMBER"},
+      origin);
 }
 
 std::set<std::string> files_in(const fs::path& folder) {
@@ -63,26 +91,39 @@ std::set<std::string> files_in(const fs::path& folder) {
 }
 
 ModelSource source_in(const fs::path& folder, const std::string& file, const std::string& name) {
-  return {model_name_of(name + ".onnx"), folder / (file.empty() ? "model.onnx" : file),
-          file.empty()};
+  const bool is_built = is_safetensors(file);
+  return {model_name_of(name + ".onnx"), folder / (is_built ? "model.onnx" : file), is_built};
 }
 
-Result<ModelSource> find_in_folder(const fs::path& folder) {
-  HYPS_TRY(const std::string file, choose_file(files_in(folder), folder));
+ModelSource source_in(const fs::path& folder, const std::string& file) {
   std::error_code error;
   return source_in(folder, file, fs::canonical(folder, error).filename());
+}
+
+// Training leaves an old export in place, and nothing shows whether the two still agree. A copy
+// loses the files' times.
+Result<ModelSource> find_in_folder(const fs::path& folder) {
+  const std::set<std::string> files = files_in(folder);
+  HYPS_TRY(const std::string file, choose_file(files, folder));
+  const std::string weights =
+      weights_among(files, {kWeightsFile, kWeightsIndex, "pytorch_model.bin"});
+  if (is_safetensors(file) || weights.empty()) return source_in(folder, file);
+  return invalid(fmt::format(
+      "it has both {0} and {1}, and that export may be older than those weights. Name {2}{3}",
+      weights, file, is_safetensors(weights) ? (folder / weights).string() + " or " : "",
+      (folder / file).string()));
 }
 
 Status add_imagenet_labels(const fs::path& folder, const std::string& config) {
   const nlohmann::json values = parse_json_or_discard(config);
   const fs::path file = folder / "model.labels.txt";
-  if (!values.contains("pretrained_cfg") || !values.contains("num_classes") ||
-      values["num_classes"] != 1000 || values.contains("label_names") || fs::exists(file))
+  if (!values.contains("architecture") || !values.contains("num_classes") ||
+      values["num_classes"] != 1000 || fs::exists(file) ||
+      !read_transformers_files(folder / "model.onnx").labels.empty())
     return {};
   HYPS_TRY(const Repository other, Repository::open(kImageNetRepository, kImageNetCommit));
   HYPS_CHECK(other.fetch(kConfigFile));
-  std::vector<std::string> ignored;
-  const std::string labels = read_transformers_files(other.folder() / "model.onnx", ignored).labels;
+  const std::string labels = read_transformers_files(other.folder() / "model.onnx").labels;
   fmt::print(stderr, "the names of ImageNet's classes are from {}\n", kImageNetRepository);
   return labels.empty() ? Status() : write_file(file, labels);
 }
@@ -108,6 +149,22 @@ Status fetch_export(const Repository& repository, const fs::path& file) {
   return {};
 }
 
+// The library loads the safetensors, so hyps takes an export only if it cannot build the network.
+Result<std::string> choose_in_repository(const Repository& repository, const std::string& name) {
+  HYPS_TRY(const std::string file, choose_file(repository.files(), name));
+  const std::string safetensors = safetensors_among(repository.files());
+  if (safetensors.empty() || file == safetensors) return file;
+  HYPS_CHECK(repository.fetch(kConfigFile));
+  HYPS_TRY(const std::string config, read_config(repository.folder()));
+  if (!pretrained::check_architecture(config)) {
+    fmt::print(stderr, "using the export {}, because hyps cannot build this network from {}\n",
+               file, safetensors);
+    return file;
+  }
+  fmt::print(stderr, "using {}; for the export, append /{}\n", safetensors, file);
+  return safetensors;
+}
+
 // The reference is OWNER/NAME[/FILE][@REVISION].
 Result<ModelSource> find_in_repository(const std::string& reference) {
   const std::size_t at = reference.find('@');
@@ -118,7 +175,7 @@ Result<ModelSource> find_in_repository(const std::string& reference) {
   fmt::print(stderr, "{} at commit {}; its licence is {}\n", name, repository.commit(),
              repository.licence().empty() ? "not stated" : repository.licence());
   HYPS_TRY(const std::string file, name == path
-                                       ? choose_file(repository.files(), name)
+                                       ? choose_in_repository(repository, name)
                                        : Result<std::string>(path.substr(name.size() + 1)));
   for (const fs::path& folder : {fs::path(), fs::path(file).parent_path()}) {
     for (const char* settings : {kConfigFile, kProcessorFile, kCombinedProcessorFile}) {
@@ -126,7 +183,8 @@ Result<ModelSource> find_in_repository(const std::string& reference) {
         HYPS_CHECK(repository.fetch(folder / settings));
     }
   }
-  HYPS_CHECK(file.empty() ? fetch_safetensors(repository, name) : fetch_export(repository, file));
+  HYPS_CHECK(is_safetensors(file) ? fetch_safetensors(repository, name)
+                                  : fetch_export(repository, file));
   HYPS_CHECK(repository.keep_for_offline_use());
   return source_in(repository.folder(), file, name.substr(name.find('/') + 1));
 }
@@ -141,7 +199,7 @@ bool names_repository(const std::string& model) {
 bool holds_model(const fs::path& folder) {
   const std::set<std::string> files = files_in(folder);
   return !files.contains("plan.json") && std::ranges::any_of(files, [](const std::string& file) {
-    return file == kConfigFile || file.ends_with(".onnx");
+    return file == kConfigFile || file == kAdapterFile || file.ends_with(".onnx");
   });
 }
 
@@ -150,8 +208,13 @@ Result<ModelSource> find_model(const std::string& model) {
   if (downloaded.contains(model)) return downloaded.at(model);
   std::error_code error;
   const bool is_remote = names_repository(model);
-  if (!is_remote && !fs::is_directory(model, error))
+  if (!is_remote && !fs::is_directory(model, error)) {
+    const fs::path folder = fs::absolute(model, error).parent_path();
+    const std::string file = fs::path(model).filename();
+    if (is_safetensors(file) && file == safetensors_among(files_in(folder)))
+      return source_in(folder, file);
     return ModelSource{model_name_of(model), model};
+  }
   auto source =
       is_remote ? find_in_repository(model.substr(kScheme.size())) : find_in_folder(model);
   if (!source) return source.error().about(model);

@@ -1,12 +1,14 @@
-// The settings in the `preprocessor_config.json` and `config.json` of Hugging Face Transformers.
+// The settings in the JSON files that Transformers and timm save beside a model.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "common/base/result.hpp"
 #include "common/model/cnn/graph.hpp"
 
 namespace hyps::cli {
@@ -25,22 +27,27 @@ struct TransformersFiles {
   std::int64_t channels = 3;
   std::int64_t height = 0;
   std::int64_t width = 0;
-  std::int64_t side = 0;  // Before the crop, or 0 if there is none.
+  double side = 0;  // Before the crop, and not yet rounded down. It is 0 if there is no crop.
+  // If it is positive, the library keeps each image's proportions, and this limits the longer side.
+  // Both `height` and `width` are then the shorter side.
+  std::int64_t max_side = 0;
   const char* processor_file = kProcessorFile;
-  std::vector<std::string> unknown_steps;
+  // What hyps cannot read or apply. The members above hold the rest.
+  std::vector<std::string> problems;
   std::string model_type;
   long major_version = 0;
-  bool is_bilinear = true;  // Whether the library resizes as hyps does.
 
+  // Whether the only input is an image as these libraries make it.
+  [[nodiscard]] bool apply_to(const std::vector<cnn::Value>& inputs) const;
+  // The problems are an error if the files apply, unless the user's YAML takes their place.
+  [[nodiscard]] Status check(const std::vector<cnn::Value>& inputs, const std::string& yaml) const;
   // For an input with open axes; nothing if the files do not determine them.
   [[nodiscard]] std::optional<cnn::Shape> shape_of(const cnn::Value& open) const;
   // The model may have been exported at another size, of which the crop is then the same share.
   [[nodiscard]] Keys geometry_for(const cnn::Shape& input) const;
 };
 
-// Looks beside the model, or above a folder named `onnx`. A file that is not understood is ignored
-// with a warning.
-TransformersFiles read_transformers_files(const std::filesystem::path& model,
-                                          std::vector<std::string>& warnings);
+// Looks for each file beside the model, and then above a folder named `onnx`.
+TransformersFiles read_transformers_files(const std::filesystem::path& model);
 
 }  // namespace hyps::cli
