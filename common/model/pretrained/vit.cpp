@@ -1,6 +1,7 @@
 // ViT (Dosovitskiy et al. 2021), DeiT (Touvron et al. 2021) and DINOv2 (Oquab et al. 2024).
 #include <fmt/format.h>
 
+#include <array>
 #include <cmath>
 
 #include "common/model/pretrained/architectures.hpp"
@@ -23,15 +24,7 @@ class VisionTransformer {
 
   Outputs build() {
     s_.config.require_empty("pruned_heads");
-    if (!is_dino_) {  // Transformers 5 can save its own names for the tensors.
-      s_.weights.rename({{prefix_ + "layers.", prefix_ + "encoder.layer."},
-                         {".q_proj.", ".attention.query."},
-                         {".k_proj.", ".attention.key."},
-                         {".v_proj.", ".attention.value."},
-                         {".o_proj.", ".output.dense."},
-                         {".mlp.fc1.", ".intermediate.dense."},
-                         {".mlp.fc2.", ".output.dense."}});
-    }
+    restore_names();
     s_.weights.ignore(prefix_ + "embeddings.mask_token");
     s_.weights.ignore(prefix_ + "pooler.");
     Map x = embed(prefix_ + "embeddings.");
@@ -42,6 +35,18 @@ class VisionTransformer {
   }
 
  private:
+  // Transformers 5 can save its own names for the tensors.
+  void restore_names() {
+    s_.weights.rename({{prefix_ + "layers.", prefix_ + "encoder.layer."},
+                       {".q_proj.", ".attention.query."},
+                       {".k_proj.", ".attention.key."},
+                       {".v_proj.", ".attention.value."},
+                       {".o_proj.", ".output.dense."},
+                       {".down_proj.", ".weights_out."}});
+    if (is_dino_) return;
+    s_.weights.rename({{".mlp.fc1.", ".intermediate.dense."}, {".mlp.fc2.", ".output.dense."}});
+  }
+
   Map join(const std::string& name, const std::vector<Map>& parts) {
     return b_.apply("Concat", name, parts, {{"axis", std::int64_t{1}}});
   }
@@ -112,13 +117,20 @@ class VisionTransformer {
   }
 
   Map gated_perceptron(const std::string& at, const Map& x) {
+    auto [gate, value] = gate_and_value(at, x);
+    gate = b_.multiply(at + "swish", gate, b_.sigmoid(at + "sigmoid", gate));
+    const Map gated = b_.multiply(at + "gated", gate, value);
+    return b_.linear(at + "weights_out", gated, width_);
+  }
+
+  // Transformers 5 has a layer for each, and the original format has one for both.
+  std::array<Map, 2> gate_and_value(const std::string& at, const Map& x) {
+    if (s_.weights.has(at + "gate_proj.weight"))
+      return {s_.linear(at + "gate_proj", x), s_.linear(at + "up_proj", x)};
     const Map both = s_.linear(at + "weights_in", x);
     const std::int64_t half = both.channels / 2;
-    Map gate = b_.slice(at + "gate", both, 2, 0, half);
-    gate = b_.multiply(at + "swish", gate, b_.sigmoid(at + "sigmoid", gate));
-    const Map gated =
-        b_.multiply(at + "gated", gate, b_.slice(at + "value", both, 2, half, 2 * half));
-    return b_.linear(at + "weights_out", {gated.name, half}, width_);
+    return {Map{b_.slice(at + "gate", both, 2, 0, half).name, half},
+            Map{b_.slice(at + "value", both, 2, half, 2 * half).name, half}};
   }
 
   Map classify(const Map& x) {

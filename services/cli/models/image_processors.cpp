@@ -55,6 +55,15 @@ Json needed_key(const Json& value, const char* key) {
   return value;
 }
 
+// Converting a large float to an integer would be undefined.
+void check_numbers(const Json& json) {
+  if (json.is_number_float() && std::abs(json.get<double>()) > 1e9)
+    throw std::out_of_range("a number is out of range");
+  if (json.is_structured()) {
+    for (const Json& member : json) check_numbers(member);
+  }
+}
+
 // A file of no known class may lack the switch. The step then runs if its setting is given.
 bool runs_step(const Json& is_on, const Json& setting) {
   return is_on.is_null() ? !setting.is_null() : is_on.get<bool>();
@@ -250,12 +259,17 @@ void find_other_steps(const Json& json, const hf::Processor& processor, Transfor
 }  // namespace
 
 void read_image_processor(const Json& json, TransformersFiles& files) {
+  check_numbers(json);
   const std::string type =
       json.value("image_processor_type", json.value("feature_extractor_type", ""));
   const std::string name = processor_class(type, files.model_type);
   Json keys = processor_defaults(name);
   if (keys.is_null() && !type.empty()) cannot_apply("the steps of " + type, files);
   keys.update(json);
+  if (name == "MobileViT") {  // This class ignores both keys, which old files may have.
+    keys["do_normalize"] = false;
+    keys.erase("do_flip_channels");
+  }
   const auto processor = keys.get<hf::Processor>();
   constexpr auto kFilters = enum_names(image::Preprocess::Filter());
   if (processor.resample < 0 ||
@@ -263,10 +277,11 @@ void read_image_processor(const Json& json, TransformersFiles& files) {
     throw std::out_of_range("'resample' is none of Pillow's filters");
   read_values(processor, kFilters.at(static_cast<std::size_t>(processor.resample)), files);
   read_geometry(processor, name, files);
-  find_other_steps(json, processor, files);
+  find_other_steps(keys, processor, files);
 }
 
 void read_timm_processor(const Json& json, TransformersFiles& files) {
+  check_numbers(json);
   const auto timm = json.get<hf::TimmProcessor>();
   const auto [channels, height, width] = timm.input_size;
   const ImageSize input = image_size(Json::array({height, width}));

@@ -118,7 +118,7 @@ Status add_imagenet_labels(const fs::path& folder, const std::string& config) {
   const nlohmann::json values = parse_json_or_discard(config);
   const fs::path file = folder / "model.labels.txt";
   if (!values.contains("architecture") || !values.contains("num_classes") ||
-      values["num_classes"] != 1000 || fs::exists(file) ||
+      values["num_classes"] != 1000 || values.contains("label_names") || fs::exists(file) ||
       !read_transformers_files(folder / "model.onnx").labels.empty())
     return {};
   HYPS_TRY(const Repository other, Repository::open(kImageNetRepository, kImageNetCommit));

@@ -20,12 +20,13 @@
 namespace hyps::cli {
 namespace {
 
-// Both libraries write null for what is not set.
+// Both libraries write null for what is not set. A switch that is null is off.
 Json without_nulls(const Json& value) {
   if (!value.is_object()) return value;
   Json kept = Json::object();
   for (const auto& [key, member] : value.items()) {
     if (!member.is_null()) kept[key] = without_nulls(member);
+    if (member.is_null() && key.starts_with("do_")) kept[key] = false;
   }
   return kept;
 }
