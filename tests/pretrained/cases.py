@@ -1,4 +1,4 @@
-"""Small models whose weights and input follow from their names."""
+"""Small models whose weights and input follow from their names, and photos of noise."""
 import json
 import struct
 import zlib
@@ -7,6 +7,8 @@ from pathlib import Path
 import numpy as np
 
 RECORDED = Path(__file__).with_name("cases.json")
+PROCESSORS = Path(__file__).with_name("processors.json")
+PHOTO_SIZES = (203, 150), (97, 171)
 
 
 def values(name, shape):
@@ -17,6 +19,15 @@ def values(name, shape):
         return noise / 2 ** round(np.log2(np.prod(shape[1:]) / 3) / 2)
     is_factor = len(shape) == 1 and name.endswith(("weight", "running_var", "lambda1"))
     return 1 + np.round(noise * 8) / 32 if is_factor else noise
+
+
+def photo(size):
+    """Noise shows a wrong filter, or a crop that is off by one pixel."""
+    return np.random.RandomState(1).randint(0, 256, (size[1], size[0], 3), np.uint8)
+
+
+def samples_of(tensor):
+    return tensor.ravel()[np.random.RandomState(1).randint(0, tensor.size, 24)]
 
 
 def shape_of(text):

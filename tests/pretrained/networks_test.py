@@ -28,11 +28,15 @@ class Networks(unittest.TestCase):
         return self.site.json("run", folder, "--input", case["input"], "--input", "x.npy")
 
     def check(self, case, **how):
-        outputs = self.run_case(case, self.save(files_of(case, **how)))["outputs"]
+        result = self.run_case(case, self.save(files_of(case, **how)))
+        for one in result["top"] if "classes" in case else []:
+            self.assertAlmostEqual(one["probability"], case["classes"][one["label"]], delta=1e-4)
+        outputs = result["outputs"]
         self.assertEqual([one["name"] for one in outputs], list(case["outputs"]))
         for one in outputs:
             right = case["outputs"][one["name"]]
-            np.testing.assert_allclose(one["values"], right, rtol=0, atol=1e-4 * np.ptp(right))
+            span = np.ptp(right) if len(right) > 1 else abs(right[0])
+            np.testing.assert_allclose(one["values"], right, rtol=0, atol=1e-4 * span)
 
     def test_each_architecture_matches_its_library(self):
         for name, case in CASES.items():
@@ -66,6 +70,11 @@ class Networks(unittest.TestCase):
 
     def test_what_is_not_implemented_is_refused_by_name(self):
         vit, extra = CASES["vit"], {"vit.embeddings.register_tokens": np.float32([1])}
+
+        def detr(name, **backbone):
+            return files_of(CASES[name],
+                            backbone_config=CASES[name]["config"]["backbone_config"] | backbone)
+
         for files, words in (
                 (files_of(vit, hidden_act="gelu_new"), "'hidden_act: \"gelu_new\"'"),
                 (files_of(vit, pruned_heads={"0": [1]}), "pruned_heads"),
@@ -81,6 +90,12 @@ class Networks(unittest.TestCase):
                 (files_of(vit) | {"model.safetensors": safetensors(tensors_of(vit))[:-1]},
                  "truncated"),
                 (files_of(CASES["detr"], position_embedding_type="learned"), "learned"),
+                (detr("detr-own-names", backbone="resnetblur18"), 'backbone: "resnetblur18"'),
+                (detr("detr-own-names", output_stride=8), "output_stride: 8"),
+                (detr("detr-own-names", out_indices=[2, 3]), "out_indices"),
+                (detr("detr-without-timm", out_features=["stage1"]), "out_features"),
+                (detr("detr-without-timm", model_type="convnext"), "convnext"),
+                (files_of(CASES["timm-resnet18"], model_args={"global_pool": "max"}), '"max"'),
                 (files_of(CASES["timm-resnet18"], architecture="resnetblur18"), "resnetblur18"),
                 (files_of(CASES["timm-resnet18"], model_args={"act_layer": "gelu"}), "act_layer"),
                 ({"config.json": b"{}", "pytorch_model.bin": b""}, "never loads"),
@@ -119,6 +134,37 @@ class Networks(unittest.TestCase):
         self.assertEqual(found["warnings"], [])
         top = self.site.json("run", folder, "--input", ROOT / "models/images/star.jpg")["top"]
         self.assertEqual({one["label"] for one in top}, {"a", "bee", "c"})
+
+    def test_labels_may_be_numbers_or_begin_at_one(self):
+        case = CASES["vit"]
+        for names, labels in (({0: 7, 1: 8, 2: 9}, ["7", "8", "9"]),
+                              ({1: "a", 2: "b", 3: "c"}, ["class 0", "a", "b"])):
+            top = self.run_case(case, self.save(files_of(case, id2label=names)))["top"]
+            self.assertEqual({one["id"]: one["label"] for one in top}, dict(enumerate(labels)))
+
+    def test_a_detr_without_a_processor_gets_that_of_its_class(self):
+        files = files_of(CASES["detr"])
+        processor = {"preprocessor_config.json": b'{"image_processor_type": "DetrImageProcessor"}'}
+        bare, whole = (self.site.json("inspect", self.save(files | more))
+                       for more in ({}, processor))
+        self.assertEqual(bare["inputs"], whole["inputs"])
+        self.assertEqual(*({key: one["value"] for key, one in found["settings"].items()}
+                           for found in (bare, whole)))
+
+    def test_other_files_do_not_answer_in_place_of_the_weights(self):
+        case = CASES["vit"]
+        right = self.run_case(case, self.save(files_of(case)))["outputs"]
+        export = next(self.site.home.glob(".cache/hyps/converted/*/*"))
+        exported = {name: (export / name).read_bytes() for name in ("model.onnx", "weights.bin")}
+        for more, words in (exported, "may be older"), ({"adapter_config.json": b"{}"}, "adapter"):
+            folder = self.save(files_of(case) | more)
+            refusal = self.site.hyps("inspect", folder, code=BAD_INPUT)
+            for text in words, "/model.safetensors":
+                self.assertIn(text, refusal)
+            for name in {"model.safetensors"} | {"model.onnx"} & set(more):
+                self.assertEqual(self.run_case(case, folder / name)["outputs"], right)
+        variant = self.save(files_of(case) | {"model_q4.onnx": b""})
+        self.assertEqual(self.run_case(case, variant)["outputs"], right)
 
     def test_the_settings_beside_a_model_apply(self):
         folder = self.save(files_of(CASES["resnet"]))

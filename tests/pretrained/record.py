@@ -1,74 +1,118 @@
 #!/usr/bin/env python3
-"""Writes cases.json from the outputs of Transformers and timm."""
+"""Writes cases.json and processors.json with Transformers 5 and timm.
+
+The libraries save each model and processor, load it again from those files, and run it.
+"""
+import functools
 import json
+import tempfile
+from pathlib import Path
 
 import timm
 import torch
 import transformers as hf
-from cases import RECORDED, shape_of, values
+from cases import PHOTO_SIZES, PROCESSORS, RECORDED, photo, samples_of, shape_of, values
+from PIL import Image
+from safetensors.numpy import load_file, save_file
+from timm.models._hub import save_for_hf
 
 VIT = {"hidden_size": 16, "num_hidden_layers": 2, "num_attention_heads": 2, "image_size": 16,
-       "patch_size": 8}
+       "patch_size": 8, "intermediate_size": 24}
 ONE_LAYER = VIT | {"num_hidden_layers": 1}
 RESNET = {"embedding_size": 8, "hidden_sizes": [8, 16], "depths": [2, 1]}
 DETR = {"d_model": 16, "encoder_layers": 1, "decoder_layers": 2, "num_queries": 5,
         "encoder_attention_heads": 2, "decoder_attention_heads": 4, "encoder_ffn_dim": 24,
-        "decoder_ffn_dim": 20, "use_pretrained_backbone": False}
+        "decoder_ffn_dim": 20}
 SHALLOW = {"layers": (1, 1, 1, 2)}
+CREATE_MODEL = timm.create_model
 
 
-def transformer(name, shape, **settings):
-    kind = getattr(hf, name)
-    model = kind(kind.config_class(architectures=[name], num_labels=3, **settings))
-    config = json.loads(model.config.to_json_string())
+def edit(file, change):
+    file.write_text(json.dumps(change(json.loads(file.read_text()))))
+
+
+def fill(folder):
+    """Gives the saved tensors the values that the tests derive from their names."""
+    file = folder / "model.safetensors"
+    saved = load_file(file)
+    floats = {name: values(name, list(tensor.shape)) for name, tensor in saved.items()
+              if tensor.dtype.kind == "f"}
+    save_file(saved | floats, file, {"format": "pt"})
+    return {name: "x".join(map(str, tensor.shape)) for name, tensor in floats.items()}
+
+
+def case_of(folder, shape, tensors, outputs):
+    return {"config": json.loads((folder / "config.json").read_text()), "input": shape,
+            "tensors": tensors,
+            "outputs": {name: [float(f"{value:.7g}") for value in output.flatten().tolist()]
+                        for name, output in outputs.items()}}
+
+
+def input_of(shape):
+    return torch.from_numpy(values("input", shape_of(shape)))
+
+
+def transformer(name, shape, own_names=False, change=dict, **settings):
+    folder, kind = Path(tempfile.mkdtemp()), getattr(hf, name)
+    count = {} if "id2label" in settings else {"num_labels": 3}
+    model = kind(kind.config_class(**count, **settings))
+    model.save_pretrained(folder, save_original_format=not own_names)
+    edit(folder / "config.json", change)
+    tensors = fill(folder)
+    model, loaded = kind.from_pretrained(folder, output_loading_info=True, use_kernels=False)
+    assert not loaded["missing_keys"], loaded
     is_resized = name.startswith(("ViT", "DeiT")) and shape != "1x3x16x16"
-    options = {"interpolate_pos_encoding": True} if is_resized else {}
-    return model, config, shape, lambda x: model(x, **options)
-
-
-def from_timm(name, shape, classes=3):
-    model = timm.create_model(name, num_classes=classes, **SHALLOW)
-    config = {"architecture": name, "num_classes": classes}
-    return model, config, shape, lambda x: {"logits" if classes else "pooler_output": model(x)}
-
-
-def detr(shape, **settings):
-    """hyps reads the backbone's depth from its weights, so the config need not state it."""
-    create = timm.create_model
-    hf.models.detr.modeling_detr.create_model = lambda *a, **k: create(*a, **k, **SHALLOW)
-    return transformer("DetrForObjectDetection", shape, **DETR | settings)
-
-
-def record(model, config, shape, run):
-    state = {name: tensor for name, tensor in model.state_dict().items()
-             if tensor.is_floating_point()}
-    for name, tensor in state.items():
-        tensor.copy_(torch.from_numpy(values(name, list(tensor.shape))))
-    model.eval()
-    outputs = run(torch.from_numpy(values("input", shape_of(shape))))
+    outputs = model(input_of(shape), **{"interpolate_pos_encoding": True} if is_resized else {})
     wanted = (["logits", "pred_boxes"] if "pred_boxes" in outputs else
               ["logits"] if "logits" in outputs else
-              ["last_hidden_state"] if config.get("model_type") in ("vit", "deit", "dinov2") else
-              ["pooler_output"])
-    return {"config": config, "input": shape,
-            "tensors": {name: "x".join(map(str, tensor.shape)) for name, tensor in state.items()},
-            "outputs": {name: [float(f"{value:.7g}") for value in outputs[name].flatten().tolist()]
-                        for name in wanted}}
+              ["pooler_output"] if name == "ResNetModel" else ["last_hidden_state"])
+    case = case_of(folder, shape, tensors, {key: outputs[key] for key in wanted})
+    if "id2label" in settings:
+        pipeline = hf.pipeline("image-classification", model,
+                               image_processor=hf.ViTImageProcessor())
+        case["classes"] = {str(one["label"]): one["score"] for one in pipeline.postprocess(outputs)}
+    return case
 
 
-@torch.no_grad()
-def main():
-    models = {
-        "vit": transformer("ViTForImageClassification", "1x3x16x16", intermediate_size=24, **VIT),
-        "vit-features": transformer("ViTModel", "1x3x24x32", intermediate_size=24, qkv_bias=False,
-                                    hidden_act="relu", **ONE_LAYER),
-        "deit": transformer("DeiTForImageClassification", "1x3x16x16", intermediate_size=24,
-                            **ONE_LAYER),
+def from_timm(name, shape, classes=3, **config):
+    folder = Path(tempfile.mkdtemp())
+    save_for_hf(CREATE_MODEL(name, num_classes=classes, **SHALLOW), folder, config, dict(SHALLOW),
+                safe_serialization=True)
+    tensors = fill(folder)
+    model = CREATE_MODEL(f"local-dir:{folder}", pretrained=True).eval()
+    output = model(input_of(shape))
+    case = case_of(folder, shape, tensors, {"logits" if classes else "pooler_output": output})
+    if names := model.pretrained_cfg.get("label_names"):
+        case["classes"] = {names[str(i)]: p for i, p in enumerate(output[0].softmax(0).tolist())}
+    return case
+
+
+def detr(shape, old_keys=None, **settings):
+    """With `old_keys`, the config names its backbone as Transformers 4 did."""
+    def change(config):
+        return config | {"backbone_config": None} | old_keys if old_keys else config
+    return transformer("DetrForObjectDetection", shape, change=change, **DETR | settings)
+
+
+def models():
+    # A DETR cannot state the depth of its timm backbone, and hyps reads that from the weights.
+    timm.create_model = functools.partial(CREATE_MODEL, **SHALLOW)
+    classifier = functools.partial(transformer, "ViTForImageClassification", "1x3x16x16")
+    return {
+        "vit": classifier(**VIT),
+        "vit-own-names": classifier(own_names=True, id2label={0: "0 stars", 1: "1 star"},
+                                    **ONE_LAYER),
+        "vit-one-class": classifier(id2label={0: "defect"}, **ONE_LAYER),
+        "vit-features": transformer("ViTModel", "1x3x24x32", qkv_bias=False, hidden_act="relu",
+                                    **ONE_LAYER),
+        "deit": transformer("DeiTForImageClassification", "1x3x16x16", **ONE_LAYER),
         "deit-distilled": transformer("DeiTForImageClassificationWithTeacher", "1x3x32x24",
-                                      intermediate_size=24, **ONE_LAYER),
+                                      own_names=True, **ONE_LAYER),
         "dinov2": transformer("Dinov2Model", "1x3x16x28", **VIT | {"image_size": 40}),
         "dinov2-gated": transformer("Dinov2ForImageClassification", "1x3x16x16",
                                     use_swiglu_ffn=True, **ONE_LAYER),
+        "dinov2-own-names": transformer("Dinov2Model", "1x3x16x16", own_names=True,
+                                        use_swiglu_ffn=True, **ONE_LAYER),
         "resnet": transformer("ResNetForImageClassification", "1x3x30x41", **RESNET),
         "resnet-v1": transformer("ResNetForImageClassification", "1x3x32x32",
                                  downsample_in_bottleneck=True, **RESNET),
@@ -76,17 +120,107 @@ def main():
                                     downsample_in_first_stage=True, **RESNET),
         "timm-resnet18": from_timm("resnet18", "1x3x64x64", classes=0),
         "timm-resnet34d": from_timm("resnet34d", "1x3x70x52"),
-        "timm-resnext50": from_timm("resnext50_32x4d", "1x3x64x64"),
-        "detr": detr("1x3x70x100", backbone="resnet18"),
-        "detr-dilated": detr("1x3x64x80", backbone="resnet50", dilation=True,
-                             activation_function="gelu"),
-        "detr-without-timm": detr("1x3x24x40", use_timm_backbone=False, backbone=None,
-                                  backbone_config=hf.ResNetConfig(out_features=["stage2"],
-                                                                  **RESNET)),
+        "timm-resnext50": from_timm("resnext50_32x4d", "1x3x64x64", classes=12,
+                                    label_names={i: f"kind {i}" for i in range(12)}),
+        "timm-wrapped": transformer(
+            "TimmWrapperForImageClassification", "1x3x64x64", architecture="resnet18",
+            model_args=SHALLOW, pretrained_cfg=timm.get_pretrained_cfg("resnet18").to_dict(),
+            id2label=dict(enumerate("abc")), problem_type="multi_label_classification"),
+        "detr": detr("1x3x70x100", backbone="resnet18",
+                     old_keys={"backbone": "resnet18", "use_timm_backbone": True}),
+        "detr-dilated": detr("1x3x64x80", dilation=True, activation_function="gelu",
+                             old_keys={"backbone": "resnet50", "use_timm_backbone": True}),
+        "detr-own-names": detr("1x3x64x80", own_names=True, backbone_config=hf.TimmBackboneConfig(
+            backbone="resnet18", output_stride=16)),
+        "detr-without-timm": detr("1x3x24x40", backbone_config=hf.ResNetConfig(
+            out_features=["stage2"], **RESNET)),
     }
-    lines = [f"{json.dumps(name)}:{json.dumps(record(*parts), separators=',:')}"
-             for name, parts in models.items()]
-    RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n")
+
+
+def processor_case(folder, prepare):
+    tensors = [prepare(Image.fromarray(photo(size))) for size in PHOTO_SIZES]
+    return {"files": {file.name: json.loads(file.read_text()) for file in folder.glob("*.json")},
+            "photos": [{"shape": list(tensor.shape),
+                        "samples": [round(value, 4) for value in samples_of(tensor).tolist()]}
+                       for tensor in tensors]}
+
+
+def loaded_processor(folder):
+    processor = hf.AutoImageProcessor.from_pretrained(folder)
+    return processor_case(
+        folder, lambda image: processor(image, return_tensors="np")["pixel_values"])
+
+
+def saved_processor(name, **settings):
+    folder = Path(tempfile.mkdtemp())
+    getattr(hf, name + "ImageProcessor")(**settings).save_pretrained(folder)
+    return loaded_processor(folder)
+
+
+def written_processor(model_type=None, **keys):
+    """A file as older versions wrote it, or one that leaves its keys to the class."""
+    folder = Path(tempfile.mkdtemp())
+    (folder / "preprocessor_config.json").write_text(json.dumps(keys))
+    if model_type:
+        (folder / "config.json").write_text(json.dumps({"model_type": model_type}))
+    return loaded_processor(folder)
+
+
+def timm_processor(is_flat=False, **settings):
+    folder = Path(tempfile.mkdtemp())
+    save_for_hf(CREATE_MODEL("test_resnet", pretrained_cfg_overlay=settings), folder,
+                safe_serialization=True)
+    if is_flat:  # Optimum's exports and timm's old files have this form.
+        edit(folder / "config.json",
+             lambda config: config["pretrained_cfg"] | {"architecture": config["architecture"]})
+    model = CREATE_MODEL(f"local-dir:{folder}")
+    transform = timm.data.create_transform(**timm.data.resolve_model_data_config(model))
+    return processor_case(folder, lambda image: transform(image)[None].numpy())
+
+
+def processors():
+    classes = ("Beit Bit Blip ChineseCLIP CLIP ConditionalDetr ConvNext DeformableDetr DeiT Detr "
+               "DINOv3ViT DPT EfficientNet Levit MobileNetV1 MobileNetV2 OwlViT PoolFormer Pvt "
+               "RTDetr Segformer Siglip ViT Yolos").split()
+    square = {"height": 64, "width": 64}
+    return {name: written_processor(image_processor_type=name + "ImageProcessor")
+            for name in classes} | {
+        "old DeiT": written_processor(feature_extractor_type="DeiTFeatureExtractor", size=73,
+                                      crop_size=64),
+        "old CLIP": written_processor(feature_extractor_type="CLIPFeatureExtractor", size=73,
+                                      crop_size=64),
+        "old ResNet": written_processor(feature_extractor_type="ConvNextFeatureExtractor", size=64),
+        "old DETR": written_processor(feature_extractor_type="DetrFeatureExtractor", size=64,
+                                      max_size=90),
+        "old MobileViT": written_processor(feature_extractor_type="MobileViTFeatureExtractor",
+                                           size=72, crop_size=64, do_flip_channels=True),
+        "by model type": written_processor("dinov2", size=73, crop_size=64),
+        "nulls": written_processor(image_processor_type="BitImageProcessorFast", size=square,
+                                   crop_size=48, do_pad=None, do_center_crop=None),
+        "DINOv2": saved_processor("Bit", size={"shortest_edge": 73}, crop_size=square),
+        "ConvNeXt": saved_processor("ConvNext", size={"shortest_edge": 64}, crop_pct=0.95),
+        "oblong": saved_processor("ViT", size={"height": 48, "width": 80}, resample=0),
+        "only a crop": saved_processor("Bit", do_resize=False, crop_size=square),
+        "offset": saved_processor("EfficientNet", size=square, rescale_offset=True,
+                                  rescale_factor=1 / 127.5, include_top=False),
+        "padded": saved_processor("RTDetr", size={"max_height": 64, "max_width": 64}, do_pad=True,
+                                  pad_size=square),
+        "timm": timm_processor(input_size=(3, 64, 64), crop_pct=0.9, test_input_size=(3, 80, 80),
+                               test_crop_pct=1.0, interpolation="bicubic"),
+        "timm flat": timm_processor(is_flat=True, input_size=(3, 64, 64), interpolation="lanczos"),
+        "timm squash": timm_processor(input_size=(3, 64, 64), crop_pct=0.9, crop_mode="squash"),
+        "timm oblong": timm_processor(input_size=(3, 48, 80), crop_pct=1.0, crop_mode="squash"),
+        "timm border": timm_processor(input_size=(3, 64, 64), crop_pct=1.0, crop_mode="border"),
+    }
+
+
+@torch.no_grad()
+def main():
+    with tempfile.TemporaryDirectory() as tempfile.tempdir:
+        for file, record in (PROCESSORS, processors), (RECORDED, models):
+            lines = [f"{json.dumps(name)}:{json.dumps(case, separators=',:')}"
+                     for name, case in record().items()]
+            file.write_text("{\n" + ",\n".join(lines) + "\n}\n")
 
 
 if __name__ == "__main__":
