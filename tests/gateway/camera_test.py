@@ -138,13 +138,13 @@ class RealSources(unittest.TestCase):
         self.site.hyps("camera", "remove", "bad")
         return shown
 
-    def infer(self, name, data, *words):
+    def infer(self, name, data, *words, code=0):
         """Returns the results and the warnings for a file."""
         (self.site.home / name).write_bytes(data)
         done = subprocess.run([BIN / "hyps", "infer", name, "-o", "json", "--durability", "none",
                                *words], env=self.site.environment, cwd=self.site.home,
                               capture_output=True, text=True, timeout=180)
-        self.assertEqual(done.returncode, 0, done)
+        self.assertEqual(done.returncode, code, done)
         return json.loads(done.stdout), done.stderr
 
     def test_the_first_result_waits_for_a_key_frame(self):
@@ -254,12 +254,25 @@ class RealSources(unittest.TestCase):
         self.assertRegex(self.site.hyps("infer", name), r"#3 .* 7\.300 s")
         self.assertNotIn("time_s", self.infer("photo.mp4", jpeg())[0][0])
 
+    def test_no_frame_that_a_lost_packet_spoils_gets_a_result(self):
+        for options in ("-c:v libx264 -bf 0", "-c:v libx264 -bf 2", "-c:v mpeg2video"):
+            video = encode("testsrc2=160x120:r=10:d=4", "-g", 10, "-sc_threshold", 0, "-threads", 1,
+                           *options.split(), "-f", "mpegts", "-")
+            whole = {one["time_s"]: one["image_sha256"] for one in self.infer("a.ts", video)[0]}
+            starts = [at for at in range(0, len(video), 188) if video[at + 1:at + 3] == b"\x41\0"]
+            for first, end in (starts[15], starts[16]), (starts[10] + 376, starts[10] + 752):
+                results, _ = self.infer("b.ts", video[:first] + video[end:], code=1)
+                done = {one["time_s"]: one["image_sha256"] for one in results if "job" in one}
+                self.assertLessEqual(done.items(), whole.items(), options)
+                self.assertLessEqual({0, 0.3, 2, 3.9}, done.keys(), options)
+
     def test_a_damaged_recording_is_read_to_its_end(self):
         frames = make_frames(10) * 3
         frames[10] = frames[10][:-30]
-        results, warnings = self.infer("channel1.264", b"".join(frames))
-        self.assertEqual([len(one["detections"]) for one in results[-10:]], [2] * 10)
-        self.assertGreaterEqual(len(results), 20)
+        results, warnings = self.infer("channel1.264", b"".join(frames), code=1)
+        self.assertEqual([len(one["detections"]) for one in results[:10] + results[-10:]], [2] * 20)
+        self.assertEqual({one.get("error") for one in results[10:-10]},
+                         {"the frame is damaged, or depends on a damaged one"})
         self.assertIn("channel1.264: the video is damaged", warnings)
 
         frames = make_frames(10, "hevc")

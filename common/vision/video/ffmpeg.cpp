@@ -79,8 +79,9 @@ bool skips_in_decoder(const Source& source) {
 // FrameParser reads what `print` and `showinfo` write to the log. 32 is the log level "info".
 std::string filters_of(const Source& source) {
   std::string filters =
-      fmt::format("settb=1/1000,select='if(key,print(-1,32));if({},{})',{},",
-                  source.only_key_frames ? "key" : "1", is_due(source), scaling_of(source));
+      fmt::format("settb=1/1000,select='if(key,print(-1,32),{});if({},{})',{},",
+                  source.is_live ? "0" : "print(-2,32)", source.only_key_frames ? "key" : "1",
+                  is_due(source), scaling_of(source));
   if (skips_in_decoder(source) && source.is_live) filters.insert(0, "realtime=limit=600,");
   if (source.rotation == 90) filters += "transpose=clock,";
   if (source.rotation == 180) filters += "hflip,vflip,";
@@ -102,6 +103,7 @@ Command command_for(const Source& source) {
         source.logs_headers ? "repeat+level+trace" : "repeat+level+info");
   };
   add_stage();
+  if (!source.is_live) add("-debug_ts");  // For DamageTracker.
   if (source.only_reference_frames) add("-skip_frame noref");
   if (source.kind == Kind::device) {
     if (source.asks_for_mjpeg) {  // The driver chooses the nearest size and rate that it has.

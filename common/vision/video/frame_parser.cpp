@@ -50,6 +50,7 @@ bool FrameParser::parse_description(const std::string& line) {
   if (has(line, "color_space:") && image.width > 0) {
     if (has(line, "color_space:bt709")) image.matrix = image::YuvImage::Matrix::bt709;
     if (has(line, "color_space:bt2020")) image.matrix = image::YuvImage::Matrix::bt2020;
+    if (is_live_) next_.frame.is_damaged = damage_.take_frame(false);
     announced_.push_back(next_);
     image = {};
   }
@@ -68,10 +69,14 @@ void FrameParser::parse_message(const std::string& line) {
       (is_live_ || next_.frame.key_frames == 0)) {
     next_.is_whole = false;
   }
-  if (is_decoding_ && line.ends_with("-1.000000\n")) {  // The select filter saw a key frame.
-    ++next_.frame.key_frames;
-    next_.is_whole = true;
-  } else if (!has(line, "Parsed_showinfo")) {
+  if (is_decoding_) damage_.add_line(line);
+  // The select filter prints -1 for a key frame, and -2 for any other frame of a recording.
+  const bool is_key = line.ends_with("-1.000000\n");
+  if (is_decoding_ && (is_key || line.ends_with("-2.000000\n"))) {
+    next_.frame.is_damaged = damage_.take_frame(is_key);
+    next_.frame.key_frames += is_key ? 1 : 0;
+    next_.is_whole = next_.is_whole || is_key;
+  } else if (!has(line, "Parsed_showinfo") && !has(line, "pts_time:")) {
     log_ += line;
   }
 }

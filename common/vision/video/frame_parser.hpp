@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "common/vision/image/yuv_image.hpp"
+#include "common/vision/video/damage.hpp"
 
 namespace hyps::video {
 
@@ -20,11 +21,12 @@ struct Frame {
   // The reader of a camera sets these. The second is on the steady clock.
   std::int64_t captured_unix_ms = 0;
   double captured_s = 0;
+  bool is_damaged = false;  // Or it depends on a frame that is.
 };
 
 class FrameParser {
  public:
-  explicit FrameParser(bool is_live) : is_live_(is_live) {}
+  explicit FrameParser(bool is_live) : is_live_(is_live), damage_(!is_live) {}
 
   // Returns false if the log announces an impossible frame.
   [[nodiscard]] bool add_log(std::string_view text);
@@ -56,6 +58,7 @@ class FrameParser {
   bool is_decoding_ = false;
   bool has_seen_damage_ = false;
 
+  DamageTracker damage_;
   Announced next_;
   std::deque<Announced> announced_;
   std::string pixels_;  // Of the first announced frame.

@@ -26,7 +26,7 @@ bool is_final(const reply::Outcome& outcome, const Frames::Frame& frame) {
   std::error_code unknown;  // A file that cannot be read may be on a disk that returns.
   if (!frame.data)
     return frame.data.error().kind == ErrorKind::invalid &&
-           std::filesystem::is_regular_file(frame.name, unknown);
+           (frame.number > 0 || std::filesystem::is_regular_file(frame.name, unknown));
   return outcome.is_done() || outcome.is_failure_of_image();
 }
 

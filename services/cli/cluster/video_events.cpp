@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <fstream>
+#include <utility>
 
 #include "common/api/admin/recheck_job.hpp"
 #include "common/base/printable.hpp"
@@ -187,12 +188,14 @@ Status VideoEvents::print(const Cli& cli, client::Client& client,
 Status VideoEvents::draw(const std::vector<ImageResult>& results) const {
   const auto names = drawn_videos(*this);
   std::optional<VideoWriter> writer;
+  std::size_t file = 0;
   Frames frames(files, fps);
   for (const ImageResult& result : results) {
     const auto frame = frames.next();
     if (!frame || !frame->data) continue;
-    if (writer && frame->number == 1) HYPS_CHECK(writer->finish());
-    if (!writer || frame->number == 1) writer.emplace(names[frame->file]);
+    const bool is_new = std::exchange(file, frame->file) != frame->file;
+    if (writer && is_new) HYPS_CHECK(writer->finish());
+    if (!writer || is_new) writer.emplace(names[frame->file]);
     HYPS_TRY(const std::string jpeg,
              drawn(*frame->data, tracks_in(result, rules), region_marks(rules, result)));
     writer->add(jpeg, result.times.time_s.value_or(0));

@@ -34,6 +34,7 @@ std::optional<Frames::Frame> Frames::next() {
     if (data) ++count_;
     if (decoder_ && data && data->ok()) {
       ++number_;
+      if (is_damaged_) data = invalid("the frame is damaged, or depends on a damaged one");
       return Frame{path + "#" + std::to_string(number_), file_, number_, *data, time_s_};
     }
     decoder_.reset();
@@ -51,8 +52,9 @@ std::optional<Result<Blob>> Frames::next_of_video() {
   }
   if (auto frame = decoder_->next(std::chrono::minutes(5))) {
     if (number_ == 0) video_length_ = video::expected_frames(decoder_->log(), fps_);
-    HYPS_TRY(std::string jpeg, image::to_jpeg(frame->image));
     time_s_ = frame->time_s;
+    is_damaged_ = frame->is_damaged;
+    HYPS_TRY(std::string jpeg, image::to_jpeg(frame->image));
     return Blob::of(std::move(jpeg));
   }
   if (number_ == 0 || !decoder_->has_ended() || decoder_->has_failed()) {

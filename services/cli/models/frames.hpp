@@ -48,6 +48,7 @@ class Frames {
   std::size_t number_ = 0;
   std::size_t video_length_ = 0;
   double time_s_ = 0;
+  bool is_damaged_ = false;
   std::vector<std::string> damaged_;
 };
 

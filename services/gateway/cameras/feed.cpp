@@ -20,6 +20,8 @@ constexpr Milliseconds kFirstRetry{1000};
 constexpr Milliseconds kLongestRetry{16'000};
 constexpr Milliseconds kKeyFrameAllowance{10'000};
 constexpr Milliseconds kLongestKeyFrameInterval{60'000};
+// Damaged frames are left out for so long. A camera without sound key frames must not go blind.
+constexpr Milliseconds kMaxDamagedTime{10'000};
 constexpr Milliseconds kProbePeriod{100};
 constexpr Milliseconds kStopCheckPeriod{250};
 constexpr Milliseconds kMeasuringTime{5000};  // A silent camera holds up others for this long.
@@ -286,6 +288,7 @@ Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
   video::Decoder& decoder = **started;
   const Milliseconds started_at = steady_now();
   Milliseconds frame_at = started_at;
+  Milliseconds sound_at = started_at;
   Milliseconds probe_at = started_at;
   Run run;
   while (!decoder.has_ended() && !stop.stop_requested() && run.problem.empty()) {
@@ -304,7 +307,9 @@ Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
       if (source.kind == video::Kind::http) {  // An MJPEG stream has no timestamps.
         frame->time_s = std::chrono::duration<double>(now - started_at).count();
       }
-      on_frame(std::move(*frame), decoder.cpu_seconds(), has_budget(source.kind));
+      if (!frame->is_damaged) sound_at = now;
+      if (!frame->is_damaged || now - sound_at > kMaxDamagedTime)
+        on_frame(std::move(*frame), decoder.cpu_seconds(), has_budget(source.kind));
       if (!budget_.is_lagging()) probe_at = now + kStopCheckPeriod;
     } else if (now - frame_at > patience.time) {
       run.problem = fmt::format(fmt::runtime(patience.problem), patience.time.count() / 1000);

@@ -94,6 +94,19 @@ TEST(FrameParser, DropsFramesThatDependOnAMissingOne) {
   }
 }
 
+TEST(FrameParser, MarksACamerasFramesFromADamagedOneToTheNextKeyFrame) {
+  const std::string frame = description("1x1");
+  FrameParser parser(true);
+  std::string marks;
+  for (const Frame& one : parse(parser,
+                                kMapping + (kKeyFrame + frame) + "corrupt decoded frame\n" +
+                                    kKeyFrame + frame + frame + kKeyFrame + frame,
+                                "aaabbbcccddd")) {
+    marks += one.is_damaged ? 'D' : '.';
+  }
+  EXPECT_EQ(marks, ".DD.");
+}
+
 TEST(FrameParser, RefusesImpossibleSizes) {
   for (const char* size : {"0x1", "99999x99999", "-4294967295x1", "1", "x"}) {
     FrameParser parser(true);
