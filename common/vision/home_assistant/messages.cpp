@@ -170,7 +170,11 @@ Json state_of(const ImageResult& result) {
     labels.merge(names_in(found.name()));
   }
   const std::string answer = best.detections.empty() ? best.text : best.detections[0].name();
-  if (!best.detections.empty()) state["score"] = best.detections[0].score;
+  if (!best.detections.empty()) {
+    state["score"] = best.detections[0].score;
+    if (const auto& probability = best.detections[0].probability)
+      state["probability"] = *probability;
+  }
   state["answer"] = answer.empty() ? "nothing" : answer;
   state["labels"] = labels;
   state["job"] = result.job ? Json(*result.job) : Json();

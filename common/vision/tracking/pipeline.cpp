@@ -146,6 +146,10 @@ void Pipeline::hold_skipped(const Areas& areas, ImageResult& result) const {
   }
   result.detections.insert(result.detections.begin(), held.begin(), held.end());
   std::ranges::stable_sort(result.detections, std::greater(), &Detection::score_or_zero);
+  if (std::ssize(result.detections) > kMaxDetections) {
+    result.detections.resize(kMaxDetections);
+    result.possibly_cut = true;
+  }
 }
 
 ImageResult Pipeline::reported() const {

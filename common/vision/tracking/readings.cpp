@@ -15,7 +15,7 @@ double confidence_of(const ImageResult& result) {
   const auto valid = [](double score) { return std::isnan(score) ? 1 : std::max(score, 0.0); };
   if (result.is(ImageResult::Kind::text)) return valid(result.text_score);
   if (result.detections.empty() || result.is(ImageResult::Kind::segments)) return 1;
-  double confidence = valid(result.detections[0].score);
+  double confidence = valid(result.detections[0].confidence());
   for (const auto& [model, next] : result.detections[0].then) confidence *= confidence_of(next);
   return confidence;
 }

@@ -179,7 +179,7 @@ std::optional<double> threshold_of(const Rules& rules, const Detection& found) {
 
 bool reaches_threshold(const Rules& rules, const Detection& found) {
   const auto threshold = threshold_of(rules, found);
-  return !threshold || found.score >= *threshold;
+  return !threshold || found.confidence() >= *threshold;
 }
 
 bool is_wanted(const Rules& rules, const std::string& label) {

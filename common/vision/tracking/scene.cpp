@@ -88,7 +88,7 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
       held.insert(one.track);
     } else if (has_boxes || (result.is(ImageResult::Kind::classes) && found.empty())) {
       found.push_back(&one);
-      sightings.push_back({one.score_or_zero(),
+      sightings.push_back({one.probability.value_or(one.score_or_zero()),
                            has_boxes ? std::optional(with_area(one.box)) : std::nullopt,
                            result.picture.value_or(ImageSize()), result.times});
       observations.push_back(observation_of(sightings.back(), one.name(), rules()));

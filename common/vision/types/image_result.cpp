@@ -11,6 +11,7 @@ ImageResult first_of(const ImageResult& result, std::size_t boxes, int depth) {
   ImageResult first;
   if (!result.is(Kind::text) && !result.is(Kind::classes) && !result.is(Kind::boxes)) return first;
   first.kind = result.kind;
+  first.possibly_cut = result.possibly_cut;
   first.text = result.text;
   first.text_score = result.text_score;
   for (const Detection& whole : result.detections) {

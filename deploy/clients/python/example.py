@@ -17,7 +17,10 @@ def main() -> None:
             answer = cluster.infer(picture, model)
             for found in answer.get("detections") or answer.get("top", [])[:1]:
                 what = found.get("label") or found["id"]
-                print(f"{picture}: {what} {found['score']:.2f}, {answer['latency_ms']} ms")
+                score = found.get("probability", found["score"])
+                print(f"{picture}: {what} {score:.2f}, {answer['latency_ms']} ms")
+            if answer.get("possibly_cut"):
+                print(f"{picture}: there may be more objects")
 
 
 if __name__ == "__main__":

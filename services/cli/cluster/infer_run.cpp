@@ -251,10 +251,9 @@ class Inference {
     };
     if (saved_ || std::ranges::any_of(options_.images, is_folder))
       fmt::print(stderr, "{}", summary_.text(runtime::now().steady));
-    fmt::print(stderr, "{}", summary_.crops_notice());
+    fmt::print(stderr, "{}", summary_.limits_notice());
     for (const std::string& video : frames_->damaged()) {
-      fmt::print(stderr,
-                 "{}: the video is damaged; some frames may be missing or have wrong results\n",
+      fmt::print(stderr, "{}: the video is damaged; some frames may be missing\n",
                  printable(video));
     }
     if (saved_ && saved_->replaced() > 0)

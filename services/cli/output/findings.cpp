@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -26,6 +27,13 @@ std::string then_of(const Detection& found) {
 
 std::string name_of(const Detection& found) {
   return found.label.empty() ? fmt::format("class {}", found.id) : printable(found.label);
+}
+
+bool lacks_objects(const ImageResult& result) {
+  return result.possibly_cut || std::ranges::any_of(result.detections, [](const Detection& found) {
+           return std::ranges::any_of(found.then,
+                                      [](const auto& one) { return lacks_objects(one.second); });
+         });
 }
 
 std::string probability_of(const Detection& found) {
@@ -84,6 +92,12 @@ std::string omitted_crops_notice(const std::vector<ImageResult>& results) {
         "{} did not see {} object{}, because it reached the limit on crops per image; run or "
         "deploy the first model with a higher --max-crops\n",
         printable(model), count, count == 1 ? "" : "s");
+  }
+  if (std::ranges::any_of(results, lacks_objects)) {
+    notice += fmt::format(
+        "some objects may be missing, because a limit has cut their list; a model's "
+        "max_detections can be up to {}\n",
+        kMaxDetections);
   }
   return notice;
 }

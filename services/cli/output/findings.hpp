@@ -24,11 +24,14 @@ std::vector<Finding> findings_of(const ImageResult& result, int top);
 std::vector<Finding> findings_in(const Result<ImageResult>& result, int top);
 std::string name_of(const Detection& found);
 std::string probability_of(const Detection& found);
+// Whether the result, or that of a second model in it, is possibly cut.
+bool lacks_objects(const ImageResult& result);
 
 // All in one line: "dog 0.8285, car 0.8094, …"
 std::string in_one_line(const std::vector<Finding>& findings);
 
-// One line for each second model that missed objects in these results because of its limit.
+// One line for each second model that missed objects in these results because of its limit, and
+// one if a list of objects is possibly cut.
 std::string omitted_crops_notice(const std::vector<ImageResult>& results);
 
 }  // namespace hyps::cli

@@ -21,7 +21,9 @@
 namespace hyps::cli {
 namespace {
 
-constexpr std::string_view kCsvHeader = "key,state,image,label,score,objects,labels,findings,error";
+constexpr std::string_view kCsvHeader =
+    "key,state,image,label,score,objects,labels,findings,error,probability,possibly_cut";
+constexpr std::string_view kFirstCsvHeader = kCsvHeader.substr(0, kCsvHeader.find(",probability"));
 constexpr std::size_t kKeyDigits = 16;
 
 // A spreadsheet would run a cell that begins like a formula.
@@ -32,8 +34,7 @@ std::string text_cell(const std::string& text) {
 }
 
 // The cells from `label` to `findings`.
-std::string finding_cells(const Json& outcome) {
-  const auto result = read_result(outcome);
+std::string finding_cells(const Json& outcome, const Result<ImageResult>& result) {
   if (!result) return ",,,,";
   const bool has_objects =
       result->is(ImageResult::Kind::boxes) || result->is(ImageResult::Kind::segments);
@@ -52,6 +53,13 @@ std::string finding_cells(const Json& outcome) {
   return fmt::format("{},{},{},{},{}", text_cell(label), best.score,
                      has_objects ? std::to_string(result->detections.size()) : "",
                      text_cell(labels), text_cell(dump(outcome.value(findings, Json::array()))));
+}
+
+// The cells after `error`. The last one is quoted, so that a torn record shows.
+std::string later_cells(const Result<ImageResult>& result) {
+  if (!result) return ",,";
+  return fmt::format(",{},{}", findings_of(*result, 1)[0].probability,
+                     text_cell(lacks_objects(*result) ? "true" : ""));
 }
 
 // Reads exactly kKeyDigits hexadecimal digits.
@@ -154,11 +162,15 @@ std::size_t ResultFile::count_moved(const std::vector<std::string>& images) cons
   }));
 }
 
-Status ResultFile::check_header(const std::string& record) const {
-  const std::vector<std::string> columns = cells_of(kCsvHeader);
-  if (cells_of(record) == columns) return {};
+Status ResultFile::read_header(const std::string& record) {
+  const auto has_columns = [&](char separator) {
+    const std::vector<std::string> cells = cells_of(record, separator);
+    has_first_columns_ = cells == cells_of(kFirstCsvHeader);
+    return has_first_columns_ || cells == cells_of(kCsvHeader);
+  };
+  if (has_columns(',')) return {};
   for (const auto& [separator, name] : {std::pair(';', "semicolons"), {'\t', "tabs"}}) {
-    if (cells_of(record, separator) == columns)
+    if (has_columns(separator))
       return invalid(
           fmt::format("{} separates its cells with {}; save it with commas", path_, name));
   }
@@ -211,7 +223,8 @@ bool ResultFile::is_torn(const std::string& record) const {
   // An unclosed quote may have swallowed whole rows.
   const bool has_rows =
       text.find('\n' + prefix_) != text.npos || text.find('\r' + prefix_) != text.npos;
-  return !has_rows && (text != record || cells_of(record).size() < cells_of(kCsvHeader).size());
+  const std::size_t columns = cells_of(has_first_columns_ ? kFirstCsvHeader : kCsvHeader).size();
+  return !has_rows && (text != record || cells_of(record).size() < columns);
 }
 
 Status ResultFile::read_records() {
@@ -230,7 +243,7 @@ Status ResultFile::read_records() {
     }
     needs_line_break = !reader.is_terminated();
     if (std::exchange(needs_header, false)) {
-      HYPS_CHECK(check_header(record));
+      HYPS_CHECK(read_header(record));
       continue;
     }
     HYPS_TRY(const Row row, parse_row(record));
@@ -254,9 +267,10 @@ Status ResultFile::append(Json result, const ImageOutcome& outcome) {
                                       known.present.stamp, known.present.content);
   const char* state = is_done ? "done" : "failed";
   if (is_csv_) {
-    return write(fmt::format("{},{},{},{},{}{}", key, state, text_cell(image),
-                             is_done ? finding_cells(result) : ",,,,", text_cell(outcome.error),
-                             line_break_));
+    const auto found = is_done ? read_result(result) : invalid(outcome.error);
+    return write(fmt::format("{},{},{},{},{}{}{}", key, state, text_cell(image),
+                             finding_cells(result, found), text_cell(outcome.error),
+                             has_first_columns_ ? "" : later_cells(found), line_break_));
   }
   result.erase("state");
   result["image"] = printable(image, "\t\r\n");

@@ -64,7 +64,7 @@ class ResultFile {
   [[nodiscard]] Result<Row> parse_row(const std::string& record) const;
   void remember(Version version, Image& image);
   [[nodiscard]] std::uint64_t key_of(const std::string& image) const;
-  [[nodiscard]] Status check_header(const std::string& record) const;
+  Status read_header(const std::string& record);
   [[nodiscard]] bool is_torn(const std::string& record) const;
   Status read_records();
   [[nodiscard]] Status write(std::string_view text) const;
@@ -77,6 +77,7 @@ class ResultFile {
   std::string line_break_ = "\n";
   std::string identity_;
   bool is_csv_ = false;
+  bool has_first_columns_ = false;  // A CSV file of 0.7.0 or earlier keeps its columns.
   Descriptor file_;
   std::unordered_map<std::uint64_t, Image> images_;
   std::size_t earlier_ = 0, earlier_failures_ = 0, replaced_ = 0;

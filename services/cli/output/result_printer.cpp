@@ -30,6 +30,7 @@ void ResultPrinter::add(const Json& result, const ImageOutcome& outcome) {
   if (read && !read->is(ImageResult::Kind::classes) && read->detections.size() > findings.size())
     notes.push_back(fmt::format("{} of {} {}; see --top", findings.size(), read->detections.size(),
                                 read->is(ImageResult::Kind::boxes) ? "boxes" : "segments"));
+  if (read && lacks_objects(*read)) notes.emplace_back("possibly cut");
   Texts rest{fmt::format("{}.0", outcome.latency_ms.value_or(0)), outcome.job, time,
              fmt::format("{}", fmt::join(notes, "; "))};
   for (const Finding& found : findings) {

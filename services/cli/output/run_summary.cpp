@@ -9,6 +9,7 @@ namespace hyps::cli {
 
 void RunSummary::add(const ImageResult& result) {
   ++done_;
+  omitted_.possibly_cut = omitted_.possibly_cut || lacks_objects(result);
   for (const auto& [model, counts] : result.crops) omitted_.crops[model].omitted += counts.omitted;
   for (const Detection& found : result.detections) {
     ++labels_[name_of(found)];
@@ -45,6 +46,6 @@ std::string RunSummary::text(Milliseconds now) const {
   return fmt::format("{}\n{} failed:\n{}", out, failures_.count(), failures_.lines());
 }
 
-std::string RunSummary::crops_notice() const { return omitted_crops_notice({omitted_}); }
+std::string RunSummary::limits_notice() const { return omitted_crops_notice({omitted_}); }
 
 }  // namespace hyps::cli

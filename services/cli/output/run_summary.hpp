@@ -20,14 +20,14 @@ class RunSummary {
   // "380 of 2000, 4.2 images/s, 6 min left". Both counts include the `earlier` results.
   std::string progress(std::size_t earlier, std::size_t expected, Milliseconds now);
   [[nodiscard]] std::string text(Milliseconds now) const;
-  [[nodiscard]] std::string crops_notice() const;
+  [[nodiscard]] std::string limits_notice() const;
 
  private:
   Milliseconds began_;
   std::size_t done_ = 0;
   std::deque<std::pair<Milliseconds, std::size_t>> samples_;  // The last two minutes' counts.
   std::map<std::string, std::size_t> labels_;
-  ImageResult omitted_;  // It sums the crops.
+  ImageResult omitted_;  // It sums the crops, and is cut if any result is.
   SomeNames failures_;
 };
 

@@ -36,8 +36,14 @@ Result<DetectionRequest> parse_detection_request(const http::Form& form) {
 
 Json detection_reply(const ImageResult& result, double min_confidence) {
   Json predictions = Json::array();
+  ImageResult counts;
+  counts.possibly_cut = result.possibly_cut;
   for (const Detection& found : result.detections) {  // Best first.
-    if (!(found.score >= min_confidence) || predictions.size() == kMaxPredictions) break;
+    if (!(found.score >= min_confidence) || predictions.size() == kMaxPredictions) {
+      // What the model's limit has dropped is weaker than this box.
+      counts.possibly_cut = found.score >= min_confidence;
+      break;
+    }
     predictions.push_back({{"label", coco_spelling(found.name())},
                            {"confidence", found.score},
                            {"x_min", std::lround(found.box.x1)},
@@ -58,7 +64,6 @@ Json detection_reply(const ImageResult& result, double min_confidence) {
              {"inferenceMs", ms},
              {"processMs", ms},
              {"analysisRoundTripMs", ms}};
-  ImageResult counts;
   counts.windows = result.windows;
   counts.crops = result.crops;
   reply.update(parse_json(to_json_text(counts)));

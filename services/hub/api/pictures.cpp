@@ -31,7 +31,7 @@ void make_small(Io& io, const Replier& reply, const json& answer, const Result<B
   }
   json shown = json::object();
   for (const char* key : {"job", "model", "source", "latency_ms", "picture", "top", "detections",
-                          "segments", "text", "score"}) {
+                          "segments", "possibly_cut", "text", "score"}) {
     if (const auto value = answer.find(key); value != answer.end()) shown[key] = *value;
   }
   io.shrink(*picture, pixels, [reply, shown = std::move(shown)](const Result<std::string>& jpeg) {

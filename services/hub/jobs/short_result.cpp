@@ -22,8 +22,9 @@ std::string short_result(std::string_view outcome, std::string_view topic) {
     if (!list.empty() && list[0].is_object()) all.update(list[0]);
   }
   json result = json::object();
-  for (const std::string_view key : {"state", "image_sha256", "label", "text", "name", "score",
-                                     "count", "error_code", "error", "source", "box", "job"}) {
+  for (const std::string_view key :
+       {"state", "image_sha256", "possibly_cut", "label", "text", "name", "score", "probability",
+        "count", "error_code", "error", "source", "box", "job"}) {
     const auto value = all.find(key);
     if (value == all.end()) continue;
     json longer = result;

@@ -40,5 +40,12 @@ TEST(Findings, SayHowManyObjectsGotNoCrop) {
               ::testing::MatchesRegex("plates did not see 4 objects[^\n]*--max-crops\n"));
 }
 
+TEST(Findings, SayThatASecondModelsListWasCut) {
+  ImageResult result = car_with_plate();
+  EXPECT_FALSE(lacks_objects(result));
+  result.detections[0].then["plates"].possibly_cut = true;
+  EXPECT_THAT(omitted_crops_notice({result}), ::testing::HasSubstr("a limit has cut their list"));
+}
+
 }  // namespace
 }  // namespace hyps::cli

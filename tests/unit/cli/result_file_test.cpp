@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "common/base/file.hpp"
+#include "common/base/json.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -77,6 +78,30 @@ TEST_F(SavedForms, EveryOrdinaryOneResumesWithItsOwnLineBreak) {
     if (ResultFile::is_csv(name)) {
       EXPECT_EQ(added(replaced(replaced(two, ",done,", R"(,"done",)"), "key,", R"("key",)")), row);
     }
+  }
+}
+
+TEST_F(SavedForms, AFileOf070KeepsItsColumns) {
+  const auto released = [](const std::string& text) {
+    return replaced(replaced(text, ",probability,possibly_cut", ""), ",,\n", "\n");
+  };
+  const std::string one = released(complete("r.csv", "", {"a"}));
+  ASSERT_TRUE(one.starts_with("key,state,image,label,score,objects,labels,findings,error\n"));
+  const std::string two = released(complete("r.csv", "", {"a", "b"}));
+  EXPECT_EQ(complete("r.csv", one, {"a", "b"}), two);
+  EXPECT_EQ(complete("r.csv", one.substr(0, one.size() - 1), {"a", "b"}), two);
+}
+
+TEST(ResultFile, ACsvRowHasTheProbabilityAndTheMarkOfACut) {
+  const TemporaryFolder folder;
+  const std::string path = folder.path() / "r.csv";
+  auto file = ResultFile::open(path, "settings");
+  for (const auto& [result, end] :
+       {std::pair(R"({"top": [{"score": -0.1, "probability": 0.4}]})", ",,0.4000,\n"),
+        {R"({"detections": [], "possibly_cut": true})", ",,,\"true\"\n"}}) {
+    ASSERT_TRUE(file->claim(result));
+    ASSERT_TRUE(file->append(parse_json(result), {{.state = protocol::JobState::done}, result}));
+    EXPECT_TRUE(read_file(path, 1U << 20U)->text().ends_with(end)) << result;
   }
 }
 

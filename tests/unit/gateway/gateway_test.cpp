@@ -273,6 +273,17 @@ TEST(DeepStack, ReturnsAtMostTwentyPredictions) {
   Json result = person_at(50, 50);
   result["detections"] = Json(30, result["detections"][0]);
   EXPECT_EQ(detection_reply(*read_result(result), 0.5)["predictions"].size(), 20U);
+  EXPECT_EQ(detection_reply(*read_result(result), 0.5)["possibly_cut"], true);
+}
+
+TEST(DeepStack, MarksACutOnlyIfItMayHaveDroppedAWantedBox) {
+  Json result = person_at(50, 50);
+  result["detections"][0]["score"] = 0.6;
+  result["detections"] = Json(20, result["detections"][0]);
+  EXPECT_FALSE(detection_reply(*read_result(result), 0.5).contains("possibly_cut"));
+  result["possibly_cut"] = true;
+  EXPECT_EQ(detection_reply(*read_result(result), 0.5)["possibly_cut"], true);
+  EXPECT_FALSE(detection_reply(*read_result(result), 0.7).contains("possibly_cut"));
 }
 
 TEST(DeepStack, PassesOnTheResultsOfSecondModels) {

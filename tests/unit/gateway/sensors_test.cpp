@@ -26,6 +26,14 @@ TEST(SensorState, HasTheTextOfAReader) {
   EXPECT_EQ(state_of(*parse_result(R"({"text": ""})"))["answer"], "nothing");
 }
 
+TEST(SensorState, HasAClassifiersProbabilityAndTheMarkOfACut) {
+  const json dog = state_of(*parse_result(R"({"top": [{"score": -0.1, "probability": 0.4}]})"));
+  EXPECT_EQ(dog["score"], -0.1);
+  EXPECT_EQ(dog["probability"], 0.4);
+  EXPECT_EQ(state_of(*parse_result(R"({"detections": [], "possibly_cut": true})"))["possibly_cut"],
+            true);
+}
+
 TEST(SensorState, ShortensTheResultsOfSecondModels) {
   const json state = state_of(*parse_result(R"({"top": [{"then": {"a": {"embedding": [1]},
       "b": {"top": [{"mask": {}, "then": {"c": {"text": "AB1"}}}, {}]}}}]})"));

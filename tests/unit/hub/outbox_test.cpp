@@ -146,6 +146,10 @@ TEST(Backlog, AModelLeavesDiskSpaceAndMemoryToTheOthers) {
 }
 
 TEST(ShortResults, TheyFitWhateverTheOutcomeHolds) {
+  EXPECT_EQ(short_result(R"({"top":[{"score":7.5,"probability":0.5}]})", "t"),
+            R"({"probability":0.5,"score":7.5})");
+  EXPECT_EQ(short_result(R"({"detections":[{}],"possibly_cut":true})", "t"),
+            R"({"count":1,"possibly_cut":true})");
   EXPECT_EQ(short_result(R"({"state":"done","job":"j","outputs":[1],"detections":)"
                          R"([{"label":"dog","score":0.8,"id":3,"box":[1,2,3,4]},{}]})",
                          "t"),

@@ -59,6 +59,18 @@ TEST(Merge, JoinsClassesOnlyOnRequest) {
   EXPECT_EQ(merged({results[0], inside, results[2]}, {100, true}).size(), 2U);
 }
 
+TEST(Merge, IsMarkedIfItsLimitOrThatOfARegionHasCutIt) {
+  std::vector results{detected({object({10, 10, 20, 20})}), detected({object({50, 10, 60, 20})}),
+                      detected({})};
+  const auto is_cut = [&](int limit) {
+    return merge_windows(small_scene("2x1", {}), results, {limit})->possibly_cut;
+  };
+  EXPECT_FALSE(is_cut(2));
+  EXPECT_TRUE(is_cut(1));
+  results[1].possibly_cut = true;
+  EXPECT_TRUE(is_cut(2));
+}
+
 TEST(Merge, MovesKeypointsMasksAndOrientedBoxes) {
   json seen = object({50, 10, 70.7, 30});
   seen.update(parse_json(R"({"keypoints": [[50.3, 11, 0.25], [60, 12]], "centre": [60.1, 20],

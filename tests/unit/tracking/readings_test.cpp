@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
+#include <tuple>
 
 #include "common/base/json.hpp"
 #include "common/vision/types/codec.hpp"
@@ -19,6 +20,15 @@ SecondResults one(const std::string& model, const json& result) {
 }
 SecondResults plate(const std::string& text, double score) {
   return one("reader", {{"text", text}, {"score", score}});
+}
+
+TEST(Readings, AClassVotesWithItsProbability) {
+  Readings readings;
+  for (const auto& [colour, logit, probability] : {std::tuple("red", -1, 0.9), {"pink", 8, 0.3}}) {
+    const json best{{"label", colour}, {"score", logit}, {"probability", probability}};
+    readings.add(one("colour", {{"top", json::array({best})}}), kCar, 0.9, {}, 0);
+  }
+  EXPECT_EQ(summary_of(readings.best(kCar)["colour"]), "red");
 }
 
 TEST(Readings, TextAndClassesWinByVote) {
