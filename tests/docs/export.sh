@@ -13,4 +13,13 @@ cd "$root/build/export"
 rm -rf detr
 bash -ec "$(grep '^    .*exporter' "$root/docs/own-model.md")"
 "${HYPS_BIN:-$root/build/release/bin}/hyps" run detr --input 1x3x480x864 --input "$photo" | grep -w dog
-XDG_CACHE_HOME=$PWD/cache exporter/bin/python -B "$root/tests/pretrained/trained.py" .
+export XDG_CACHE_HOME=$PWD/cache
+exporter/bin/python -B "$root/tests/pretrained/tensors.py" .
+if [[ ! -f $HYPS_ASSETS/coco/boxes.tsv ]]; then
+  echo "SKIPPED: the agreement with the libraries; HYPS_ASSETS has no labelled photos"
+  exit
+fi
+# The exporter needs Transformers 4, so the current libraries get an environment of their own.
+python3 -m venv libraries
+libraries/bin/pip install --upgrade transformers timm onnxruntime opencv-python-headless
+libraries/bin/python -B "$root/tests/pretrained/trained.py"

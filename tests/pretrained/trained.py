@@ -1,112 +1,117 @@
 #!/usr/bin/env python3
-"""Compares trained models with their own libraries. Usage: trained.py [FOLDER_OF_EXPORTS]"""
-import json
-import os
-import subprocess
+"""Compares a cluster's results with each library's own pipeline, both with default options.
+
+It prints a table in Markdown, and fails if a target for the agreement is missed.
+"""
+import argparse
 import sys
 import tempfile
+from collections.abc import Callable, Sequence
 from pathlib import Path
-from statistics import median
+from typing import NamedTuple
 
-import numpy as np
-import timm
-import torch
-import transformers as hf
-from PIL import Image, ImageOps
+import libraries
+import measures
+from libraries import Answer
+from local_cluster import Cluster, local_cluster
+from measures import Figure
+from photos import ASSETS, Photo, by_shape, coco
 
-HYPS = Path(os.environ.get("HYPS_BIN", Path(__file__).parents[2] / "build/release/bin"), "hyps")
-PHOTOS = sorted(Path(os.environ["HYPS_ASSETS"], "photos").glob("*.jpg"))
-# Each has its class, the input, and the memory of a device that cannot hold it.
-MODELS = {"google/vit-base-patch16-224": ("AutoModelForImageClassification", (224, 224), "128M"),
-          "facebook/dinov2-small": ("AutoModel", (224, 224), "32M"),
-          "microsoft/resnet-50": ("AutoModelForImageClassification", (224, 224), "48M"),
-          "timm/resnet18.a1_in1k": (None, (224, 224), "24M"),
-          "facebook/detr-resnet-50": ("AutoModelForObjectDetection", (480, 864), "160M")}
+DETR = "facebook/detr-resnet-50"
+# DETR numbers its classes as COCO's paper does, which has eleven more than the labels.
+DETR_IDS = sorted(set(range(91)) - {0, 12, 26, 29, 30, 45, 66, 68, 69, 71, 83})
+SMALL_WORKERS = 6
+TIMED_SHAPES = 2  # Of each kind of photo.
 
 
-def hyps(*words):
-    return json.loads(subprocess.check_output([HYPS, *map(str, words), "-o", "json"]))
+class Model(NamedTuple):
+    load: Callable[[str], libraries.Pipeline]
+    small_memory: str  # A worker with this much cannot hold the model.
+    ids: Sequence[int] = ()  # Only a detector has these.
 
 
-def load(name, kind, size):
-    """Returns the network and its preprocessing, which is made to resize as hyps does."""
-    if kind is None:
-        model = timm.create_model("hf_hub:" + name, pretrained=True).eval()
-        settings = timm.data.resolve_data_config(model=model) | {"interpolation": "bilinear"}
-        transform = timm.data.create_transform(**settings)
-        return lambda x: {"logits": model(x)}, lambda photo: transform(photo)[None]
-    options = {"size": {"height": size[0], "width": size[1]}} if "detr" in name else {}
-    processor = hf.AutoImageProcessor.from_pretrained(name, resample=2, use_fast=False, **options)
-    return (getattr(hf, kind).from_pretrained(name).eval(),
-            lambda photo: processor(photo, return_tensors="pt")["pixel_values"])
+MODELS = {"microsoft/resnet-50": Model(libraries.classifier, "48M"),
+          "timm/resnet18.a1_in1k": Model(libraries.timm_classifier, "24M"),
+          "google/vit-base-patch16-224": Model(libraries.classifier, "128M"),
+          "facebook/dinov2-small": Model(libraries.encoder, "32M"),
+          DETR: Model(libraries.detector, "256M", DETR_IDS),
+          "detectors/yolox_nano.onnx": Model(libraries.yolox, "12M", range(80))}
 
 
-def output_error(model, network, size, folder):
-    x = torch.randn(1, 3, *size, generator=torch.Generator().manual_seed(1))
-    np.save(folder / "x.npy", x.numpy())
-    hyps("run", *model, "--input", folder / "x.npy", "--output", folder / "y.npz")
-    right = network(x)
-    return max(np.abs(found - right[name].numpy()).max() / np.ptp(right[name].numpy())
-               for name, found in np.load(folder / "y.npz").items())
+class Sample(NamedTuple):
+    shape: str
+    photos: list[Photo]
+    answers: list[Answer]  # The library's.
 
 
-def difference(result, right, photo):
-    """Returns the largest difference of a probability, or of an embedding's component."""
-    if "embedding" in result:
-        token = right["last_hidden_state"][0, 0]
-        return np.abs(result["embedding"] - (token / token.norm()).numpy()).max()
-    probabilities = right["logits"][0].softmax(-1).numpy()
-    if "top" in result:
-        assert result["top"][0]["id"] == probabilities.argmax(), result["top"]
-        assert not result["top"][0].get("label", "class").startswith("class"), result["top"]
-        return max(abs(one["probability"] - probabilities[one["id"]]) for one in result["top"])
-    centres, sides = right["pred_boxes"][0].split(2, -1)
-    boxes = torch.cat([centres - sides / 2, centres + sides / 2], -1).clamp(0, 1).numpy()
-    differences = []
-    for scores, box in zip(probabilities[:, :-1], boxes):
-        if scores.max() < 0.9:
-            continue
-        near = [one for one in result["detections"] if one["id"] == scores.argmax()
-                and np.abs(np.divide(one["box"], photo.size * 2) - box).max() < 0.01]
-        differences.append(min(abs(one["score"] - scores.max()) for one in near))
-    assert sum(one["score"] >= 0.93 for one in result["detections"]) <= len(differences)
-    return max(differences, default=0)
+def measure(cluster: Cluster, model: Model, sample: Sample) -> list[Figure]:
+    results = cluster.infer("default", [photo.path for photo in sample.photos])
+    if model.ids:
+        return measures.of_boxes(results, sample.answers, sample.photos, sample.shape, model.ids)
+    if "embedding" in sample.answers[0]:
+        return measures.of_embeddings(results, sample.answers)
+    return measures.of_classes(results, sample.answers)
 
 
-def time_over_export(model, name, exports):
-    folder = exports / name.split("/")[1]
-    if not folder.exists():
-        subprocess.run([Path(sys.executable).with_name("optimum-cli"), "export", "onnx", "--model",
-                        name, folder], check=True, stdout=sys.stderr)
-    times = [[hyps("bench", one, *model[1:], "--threads", 1, "--runs", 5)[0]["median_ms"]
-              for one in (model[0], folder)] for _ in range(5)]
-    return median(ours / theirs for ours, theirs in times)
+def time_over_fixed_shape(cluster: Cluster, source: str, sample: Sample) -> float:
+    """Divides the default deployment's time by that of networks with the library's own shapes."""
+    settings = cluster.home / "fixed.yaml"
+    settings.write_text("resize: stretch\n")
+    paths: dict[str, Path] = {}
+    for photo, answer in zip(sample.photos, sample.answers):
+        paths.setdefault("x".join(map(str, answer["shape"])), photo.path)
+    total = {"default": 0, "fixed": 0}
+    for shape, path in list(paths.items())[:TIMED_SHAPES]:
+        cluster.deploy("fixed", source, "--preprocess", settings, "--input", shape)
+        rounds = [{name: cluster.infer(name, [path])[0]["latency_ms"] for name in total}
+                  for _ in range(3)]
+        for name in total:
+            total[name] += min(times[name] for times in rounds)
+        cluster.run("remove", "fixed")
+    return total["default"] / total["fixed"]
 
 
-@torch.no_grad()
-def main():
-    has_failed = False
-    print("| Model | Error | Photos | Time over the export's |\n|---|---|---|---|")
-    for name, (kind, size, memory) in MODELS.items():
-        model = "hf:" + name, "--input", f"1x3x{size[0]}x{size[1]}"
-        network, preprocess = load(name, kind, size)
-        with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
-            error = output_error(model, network, size, Path(folder))
-            parts = Path(folder, "parts")
-            subprocess.run([HYPS, "partition", *model, "--memory", memory, "--output", parts],
-                           check=True, stdout=sys.stderr)
-            assert len(list(parts.glob("v*"))) > 1
-            worst = 0
-            for path in PHOTOS:
-                photo = ImageOps.exif_transpose(Image.open(path)).convert("RGB")
-                right = network(preprocess(photo))
-                for form in model, (parts,):
-                    result = hyps("run", *form, "--input", path)
-                    worst = max(worst, difference(result, right, photo))
-        ratio = f"{time_over_export(model, name, Path(sys.argv[1])):.2f}" if sys.argv[1:] else "–"
-        print(f"| {name} | {error:.1e} | {worst:.4f} | {ratio} |", flush=True)
-        has_failed |= error > 1e-4 or worst > 0.03
-    return int(has_failed)
+def compare(name: str, samples: list[Sample], is_timed: bool) -> bool:
+    """Prints the model's rows, and returns whether it meets its targets."""
+    model = MODELS[name]
+    source = str(ASSETS / name) if name.endswith(".onnx") else "hf:" + name
+    forms, ratios = [], {}
+    for workers, memory in (1, "4G"), (SMALL_WORKERS, model.small_memory):
+        with local_cluster(workers, memory) as cluster:
+            cluster.deploy("default", source)
+            parts = cluster.count_parts("default")
+            assert (parts > 1) == (workers > 1), f"{name} has {parts} parts with {memory}"
+            forms.append([one for sample in samples for one in measure(cluster, model, sample)])
+            if is_timed and workers == 1:
+                ratios = {one.shape: time_over_fixed_shape(cluster, source, one) for one in samples}
+    for whole, split in zip(*forms):
+        values = (one.value if one.is_met else f"**{one.value}: missed**" for one in (whole, split))
+        print("|", " | ".join([name, whole.name, whole.target, *values]), "|", flush=True)
+    for shape, ratio in ratios.items():
+        print(f"| {name} | Time over the library's shape, {shape} | 1.3 | {ratio:.2f} | |")
+    return all(figure.is_met for figures in forms for figure in figures)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--model", action="append", choices=MODELS, help="compare only these")
+    parser.add_argument("--photos", type=int, help="use this many, and half as many panoramas "
+                        "[default: 128, or 24 of each shape for a detector]")
+    parser.add_argument("--cache", type=Path, default=Path(__file__).parents[2] / "build/agreement",
+                        help="the folder for the libraries' answers")
+    parser.add_argument("--no-time", action="store_true", help="do not measure DETR's time")
+    options = parser.parse_args()
+    print("| Model | Measure | Target | Whole | Split |\n|---|---|---|---|---|", flush=True)
+    is_met = True
+    with tempfile.TemporaryDirectory() as folder:
+        for name in options.model or MODELS:
+            groups = (by_shape(options.photos or 24, Path(folder)) if MODELS[name].ids
+                      else {"any": coco()[:options.photos]})
+            samples = [Sample(shape, photos, libraries.answers(
+                MODELS[name].load, name, [photo.path for photo in photos], options.cache))
+                for shape, photos in groups.items()]
+            is_met &= compare(name, samples, name == DETR and not options.no_time)
+    return int(not is_met)
 
 
 if __name__ == "__main__":
