@@ -87,6 +87,9 @@ class WithACluster(unittest.TestCase):
             for same in (star, turned, pixels, numpy.asfortranarray(star.convert("RGBA"))):
                 self.assertEqual(outputs(same), outputs(PICTURES / "star.jpg"))
             self.assertEqual(outputs(numpy.array(star.convert("L"))), outputs(star.convert("L")))
+        white = outputs(pil.new("RGB", (8, 8), "white"))
+        for clear in (pil.new("RGBA", (8, 8)), pil.new("LA", (8, 8))):
+            self.assertEqual(outputs(clear), white)
         for bad, text in ((None, "cannot send"), (pixels.T, "channels"), (pixels / 255, "tensor")):
             with self.assertRaisesRegex(hyps.HypsError, text):
                 outputs(bad)
