@@ -59,6 +59,7 @@ x-worker: &worker
 x-brokers: &brokers
   HYPS_BROKER_HOST: c1-mosquitto
   HYPS_BROKER_FALLBACKS: c2-mosquitto,c3-mosquitto
+  TMPDIR: /var/lib/hyps/cache # Large temporary files need a disk.
 
 services:
   c1-mosquitto:
@@ -66,19 +67,20 @@ services:
     build:
       context: ..
       dockerfile: docker/Dockerfile
-      args: {DEBIAN: "${DEBIAN:-bookworm}", FFMPEG: "${FFMPEG:-no}", ETCD: "yes"}
+      args: {DEBIAN: "${DEBIAN:-trixie}", FFMPEG: "${FFMPEG:-no}", ETCD: "yes"}
     ports: ["${BROKER_BIND:-127.0.0.1}:${C1_PORT:-1883}:1883"]
     volumes: ["c1-broker:/var/lib/hyps/broker"]
   c1-hub:
     <<: *hub
     environment:
       HYPS_BROKER_HOST: c1-mosquitto
+      TMPDIR: /var/lib/hyps/hub
       HYPS_CONTROL_NAME: c1
       HYPS_CONTROL_ADDRESS: c1-hub
       HYPS_CONTROL_JOIN: ${C1_JOIN:-} # Set it to c2-mosquitto,c3-mosquitto if this node has lost its volume.
     volumes: ["c1:/var/lib/hyps/hub"]
     depends_on: [c1-mosquitto]
-  c1-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c1-mosquitto}, depends_on: [c1-mosquitto]}
+  c1-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c1-mosquitto, TMPDIR: /var/lib/hyps/cache}, depends_on: [c1-mosquitto]}
   c1-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c1-mosquitto}, depends_on: [c1-mosquitto]}
   c1-gateway:
     <<: *gateway
@@ -95,12 +97,13 @@ services:
     <<: *hub
     environment:
       HYPS_BROKER_HOST: c2-mosquitto
+      TMPDIR: /var/lib/hyps/hub
       HYPS_CONTROL_NAME: c2
       HYPS_CONTROL_ADDRESS: c2-hub
       HYPS_CONTROL_JOIN: c1-mosquitto,c2-mosquitto,c3-mosquitto
     volumes: ["c2:/var/lib/hyps/hub"]
     depends_on: [c2-mosquitto]
-  c2-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c2-mosquitto}, depends_on: [c2-mosquitto]}
+  c2-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c2-mosquitto, TMPDIR: /var/lib/hyps/cache}, depends_on: [c2-mosquitto]}
   c2-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c2-mosquitto}, depends_on: [c2-mosquitto]}
   c2-gateway:
     <<: *gateway
@@ -117,12 +120,13 @@ services:
     <<: *hub
     environment:
       HYPS_BROKER_HOST: c3-mosquitto
+      TMPDIR: /var/lib/hyps/hub
       HYPS_CONTROL_NAME: c3
       HYPS_CONTROL_ADDRESS: c3-hub
       HYPS_CONTROL_JOIN: c1-mosquitto,c2-mosquitto,c3-mosquitto
     volumes: ["c3:/var/lib/hyps/hub"]
     depends_on: [c3-mosquitto]
-  c3-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c3-mosquitto}, depends_on: [c3-mosquitto]}
+  c3-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c3-mosquitto, TMPDIR: /var/lib/hyps/cache}, depends_on: [c3-mosquitto]}
   c3-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c3-mosquitto}, depends_on: [c3-mosquitto]}
   c3-gateway:
     <<: *gateway

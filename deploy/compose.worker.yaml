@@ -37,6 +37,7 @@ x-environment: &environment
   HYPS_MEMORY: ${WORKER_MEMORY:-0}
   HYPS_ZONE: ${WORKER_ZONE:-open}
   HYPS_LOG_LEVEL: ${HYPS_LOG_LEVEL:-info}
+  TMPDIR: /var/lib/hyps/cache # Large temporary files need a disk.
   TZ: ${TZ:-UTC}
 
 services:
@@ -45,7 +46,7 @@ services:
     build:
       context: ..
       dockerfile: docker/Dockerfile
-      args: {DEBIAN: "${DEBIAN:-bookworm}", FFMPEG: "${FFMPEG:-no}"}
+      args: {DEBIAN: "${DEBIAN:-trixie}", FFMPEG: "${FFMPEG:-no}"}
     environment: {<<: *environment, HYPS_ID: "${WORKER_NAME:-second}-1"}
 
   worker2:

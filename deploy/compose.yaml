@@ -12,6 +12,7 @@ x-service: &service
   restart: unless-stopped
   cpu_shares: 32768 # On a busy machine, coordination runs first, then video decoding, and then inference.
   # Containers have no capabilities, write only to volumes and /tmp, and use the engine's default seccomp profile.
+  # /tmp is in memory, so services that need large temporary files have TMPDIR on a volume.
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
@@ -64,7 +65,7 @@ services:
     build:
       context: ..
       dockerfile: docker/Dockerfile
-      args: {DEBIAN: "${DEBIAN:-bookworm}", FFMPEG: "${FFMPEG:-no}"}
+      args: {DEBIAN: "${DEBIAN:-trixie}", FFMPEG: "${FFMPEG:-no}"}
     command: ["mosquitto", "-c", "${BROKER_SETTINGS:-/etc/hyps/mosquitto.conf}"]
     environment: *environment
     mem_limit: ${BROKER_MEM_LIMIT:-512m}
@@ -82,6 +83,7 @@ services:
     environment:
       <<: *environment
       HYPS_ID: hub
+      TMPDIR: /var/lib/hyps/hub
       HYPS_SHOW_PICTURES: ${SHOW_PICTURES:-false}
       HYPS_STORE_EVENT_PICTURES: ${STORE_EVENT_PICTURES:-false}
       HYPS_HOME_ASSISTANT: ${HOME_ASSISTANT:-}
@@ -103,6 +105,7 @@ services:
     environment:
       <<: *environment
       HYPS_ID: manager
+      TMPDIR: /var/lib/hyps/cache
       # These settings make the cluster a worker of a parent cluster (deploy/clusters.md).
       HYPS_PARENT_HOST: ${PARENT_HOST:-}
       HYPS_PARENT_PORT: ${PARENT_PORT:-1883}
@@ -135,6 +138,7 @@ services:
     environment:
       <<: *environment
       HYPS_ID: gateway
+      TMPDIR: /var/lib/hyps/cache
       HYPS_HTTP_ADDRESS: 0.0.0.0
       HYPS_DETECTOR: ${DETECTOR:-}
     ports:
@@ -153,6 +157,7 @@ services:
     environment: &worker-environment
       <<: *environment
       HYPS_ID: worker1
+      TMPDIR: /var/lib/hyps/cache
       # Workers in the safe zone may see images and results.
       HYPS_ZONE: safe
       HYPS_MEMORY: ${WORKER_MEMORY:-0}

@@ -3,12 +3,13 @@
 #
 #   docker build -f docker/Dockerfile -t hyps .
 #
-# On Debian 12; `--build-arg DEBIAN=trixie`: on Debian 13. `--build-arg FFMPEG=yes` adds ffmpeg for cameras,
+# It is based on Debian 13, or on 12 with `--build-arg DEBIAN=bookworm`.
+# `--build-arg FFMPEG=yes` adds ffmpeg for cameras,
 # and `--build-arg ETCD=yes` adds etcd for three control nodes.
 # Needs no BuildKit. `--target runtime` stops before the compiler: docker/Dockerfile.prebuilt puts
 # programs on top that are compiled already.
 
-ARG DEBIAN=bookworm
+ARG DEBIAN=trixie
 ARG BASE=debian
 FROM ${BASE}:${DEBIAN}-slim AS runtime
 COPY deploy/install.sh /usr/local/share/hyps/install.sh

@@ -73,7 +73,7 @@ spec:
             initialDelaySeconds: 300 # The hub may have to load a large store first.
             periodSeconds: 30
             timeoutSeconds: 10
-          volumeMounts: [{name: store, mountPath: /var/lib/hyps}, {name: scratch, mountPath: /tmp}]
+          volumeMounts: [{name: store, mountPath: /var/lib/hyps}, {name: scratch, mountPath: /tmp}, {name: scratch, mountPath: /var/tmp}]
         - name: manager
           image: hyps
           imagePullPolicy: IfNotPresent
@@ -92,7 +92,7 @@ spec:
             initialDelaySeconds: 60
             periodSeconds: 30
             timeoutSeconds: 10
-          volumeMounts: [{name: scratch, mountPath: /var/lib/hyps}, {name: scratch, mountPath: /tmp}]
+          volumeMounts: [{name: scratch, mountPath: /var/lib/hyps}, {name: scratch, mountPath: /tmp}, {name: scratch, mountPath: /var/tmp}]
         - name: voter
           image: hyps
           imagePullPolicy: IfNotPresent
@@ -172,5 +172,5 @@ spec:
             initialDelaySeconds: 60
             periodSeconds: 30
             timeoutSeconds: 10
-          volumeMounts: [{name: scratch, mountPath: /var/lib/hyps}, {name: scratch, mountPath: /tmp}]
+          volumeMounts: [{name: scratch, mountPath: /var/lib/hyps}, {name: scratch, mountPath: /tmp}, {name: scratch, mountPath: /var/tmp}]
       volumes: [{name: scratch, emptyDir: {}}]

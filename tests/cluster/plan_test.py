@@ -86,6 +86,18 @@ class Plan(unittest.TestCase):
                          {"broker", "hub", "manager", "gateway", "worker"})
         self.assertEqual({*compose("pi2")["volumes"]}, {"gateway", "worker"})
 
+    def test_temporary_files_go_to_a_volume(self):
+        files = [render("compose.yaml.j2", machine=self.up()["pi1"], probe=self.probes["pi1"])]
+        files += [(ROOT / f"deploy/compose{kind}.yaml").read_text()
+                  for kind in ("", ".worker", ".failover")]
+        for text in files:
+            services = {name: service for name, service in yaml.safe_load(text)["services"].items()
+                        if re.search("worker|hub|manager|gateway", name)}
+            self.assertGreaterEqual(len(services), 3)
+            for name, service in services.items():
+                folders = [volume.split(":")[-1] for volume in service["volumes"]]
+                self.assertIn(service["environment"]["TMPDIR"], folders, name)
+
     def printed_hosts(self):
         """The hosts in the commands that `status` prints."""
         replies = [{"rc": 0, "stdout": text} for text in ("{}", '{"models": []}', "", "")]

@@ -55,6 +55,8 @@ def check_container(container: dict[str, Any], volumes: set[str], programs: Path
     assert container["resources"]["limits"].keys() == {"cpu", "memory"}, f"{name} is not limited"
     assert {mount["name"] for mount in container.get("volumeMounts", [])} <= volumes, f"{name} mounts what is not there"
     program = container["command"][0]
+    if program in ("hyps-hub", "hyps-manager", "hyps-gateway", "hyps-worker"):
+        assert "/var/tmp" in (mount["mountPath"] for mount in container["volumeMounts"]), f"{name} cannot write temporary files"
     if program == "hyps-gateway":
         has_tls = any(variable["name"] == "HYPS_BROKER_CERTIFICATE" for variable in container["env"])
         for probe in ("readinessProbe", "livenessProbe"):
