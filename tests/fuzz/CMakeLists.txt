@@ -53,7 +53,8 @@ hyps_fuzz_target(record hyps_hub)
 hyps_fuzz_target(mjpeg hyps_image)
 hyps_fuzz_target(seal hyps_security fmt::fmt GTest::gmock)
 
-add_executable(fuzz_seeds seeds.cpp ../unit/image/pictures.cpp ../unit/partition/graphs.cpp)
+add_executable(fuzz_seeds seeds.cpp ../unit/image/format_files.cpp ../unit/image/pictures.cpp
+  ../unit/partition/graphs.cpp)
 target_link_libraries(fuzz_seeds PRIVATE
-  hyps_messaging hyps_partition hyps_onnx hyps_npz hyps_image jpeg png webp z GTest::gtest)
+  hyps_messaging hyps_partition hyps_onnx hyps_npz hyps_image gif jpeg png tiff webp z GTest::gtest)
 add_dependencies(fuzz_targets fuzz_seeds)

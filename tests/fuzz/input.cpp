@@ -1,4 +1,4 @@
-// What a user publishes: a JPEG, PNG, WebP, PPM, .npy, .npz or TensorProto. It becomes the model's
+// What a user publishes: an image, .npy, .npz or TensorProto. It becomes the model's
 // inputs, of exactly their types and shapes, or an error.
 #include "common/model/onnx/onnx.hpp"
 #include "common/vision/image/image.hpp"

@@ -15,6 +15,7 @@
 #include "common/plan/partition/partition.hpp"
 #include "tests/fuzz/check.hpp"
 #include "tests/support/scripted_server.hpp"
+#include "tests/unit/image/format_files.hpp"
 #include "tests/unit/image/pictures.hpp"
 #include "tests/unit/partition/graphs.hpp"
 #include "tests/unit/protocol/samples.hpp"
@@ -157,6 +158,23 @@ void add_inputs(Corpus corpus) {
     }
   }
   corpus.add(ppm_of(picture));
+  for (const char* file : {"P1 2 2 1001", "P2 2 1 65535 7 4095", "P3 1 1 9 1 2 3", "P4 8 1 x",
+                           "P5 1 1 4095 \1\1P5 1 1 255 x"})
+    corpus.add(file);
+  for (const int samples : {1, 3, 4}) {
+    corpus.add(tiff_of(picture, {.compression = COMPRESSION_LZW, .samples = samples}));
+    corpus.add(tiff_of(picture, {.samples = samples, .bits = 16, .strip_rows = 0}));
+    corpus.add(tiff_of(picture, {.samples = samples, .bits = 32, .is_planar = true}));
+  }
+  corpus.add(tiff_of(picture, {.mode = "w8", .later_pages = {FILETYPE_REDUCEDIMAGE}}));
+  corpus.add(tiff_of_jpegs(picture, 8, 8));
+  corpus.add(tiff_row("twelve", 2, {.samples = 2, .bits = 12}));
+  for (const int bits : {8, 24, 32}) corpus.add(bmp_of(picture, bits, 108));
+  for (const int bits : {4, 8})
+    corpus.add(bmp_of_runs({2, 7, 0, 3, 1, 2, 3, 0, 0, 2, 1, 1, 0, 1}, bits, 6, 2));
+  corpus.add(gif_of({picture}, true, 1, 127));
+  corpus.add(gif_of({picture, picture}));
+  corpus.add(with_chunk(png_of_samples({0, 0, 4095, 4095}, 1, 2, 16, true), "sBIT", {12, 12}));
   const auto tensor = cnn::Tensor::floats({1, 3, 8, 8}, std::vector<float>(192, 0.5F));
   corpus.add(cnn::to_npy(tensor));
   corpus.add(onnx::to_tensor_proto(tensor, "image"));

@@ -1,4 +1,4 @@
-// Reads the integers of file headers.
+// Reads the integers of image files.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +18,13 @@ Integer number_at(std::string_view bytes, std::uint64_t at, unsigned size, Order
     value = value << 8U | static_cast<std::uint8_t>(byte);
   }
   return value;
+}
+
+// One of a row of samples of up to 16 bits, which are packed with their highest bit first.
+inline std::uint16_t packed_sample(std::string_view row, std::uint64_t index, unsigned bits) {
+  const std::uint64_t first = index * bits;
+  const std::uint32_t window = number_at(row, first / 8, 3, Order::big);
+  return static_cast<std::uint16_t>(window >> (24 - first % 8 - bits) & ((1U << bits) - 1));
 }
 
 }  // namespace hyps::image

@@ -2,16 +2,19 @@
 
 #include "common/vision/image/decoders.hpp"
 #include "common/vision/image/exif.hpp"
+#include "common/vision/image/payload.hpp"
 
 namespace hyps::image {
 namespace {
 
 OpenDecoder open_any(const Blob& bytes) {
+  if (const std::size_t frames = count_jpeg_frames(bytes); frames > 1)
+    return several_images("JPEG", frames, "frames", "ffmpeg -f mjpeg -i FILE -c copy %d.jpg");
   if (is_jpeg(bytes)) return open_jpeg(bytes);
   if (is_png(bytes)) return open_png(bytes);
   if (is_webp(bytes)) return open_webp(bytes);
   if (is_heic(bytes)) return open_heic(bytes);
-  if (is_ppm(bytes)) return open_ppm(bytes);
+  if (is_pnm(bytes)) return open_pnm(bytes);
   if (is_tiff(bytes)) return open_tiff(bytes);
   if (is_bmp(bytes)) return open_bmp(bytes);
   if (is_gif(bytes)) return open_gif(bytes);

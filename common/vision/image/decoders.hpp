@@ -4,6 +4,8 @@
 
 #include <functional>
 #include <memory>
+#include <string>
+#include <string_view>
 
 #include "common/base/blob.hpp"
 #include "common/vision/image/region.hpp"
@@ -13,7 +15,7 @@ namespace hyps::image {
 
 // An image that is read row by row may be larger than one that decode() returns.
 inline constexpr std::int64_t kMaxStreamedPixels = 256'000'000;
-inline constexpr const char* kReadableFormats = "JPEG, PNG, WebP, HEIC, TIFF, BMP, GIF, PPM";
+inline constexpr const char* kReadableFormats = "JPEG, PNG, WebP, HEIC, TIFF, BMP, GIF, PNM";
 inline constexpr const char* kCameraRaw = "camera RAW";
 // In place of Preprocess::bits, for images that people look at: the fewest bits that hold the
 // samples.
@@ -49,11 +51,13 @@ bool is_gif(const Blob& bytes);
 bool is_heic(const Blob& bytes);
 bool is_jpeg(const Blob& bytes);
 bool is_png(const Blob& bytes);
-bool is_ppm(const Blob& bytes);
+bool is_pnm(const Blob& bytes);   // PBM, PGM or PPM
 bool is_tiff(const Blob& bytes);  // So are most RAW files, which open_tiff() refuses.
 bool is_webp(const Blob& bytes);
 // The name of the image's format if it is known but has no decoder, and otherwise nullptr.
 const char* unreadable_format(const Blob& bytes);
+// The data of a PNG file's first chunk of this name. It is empty if there is none.
+std::string_view png_chunk(std::string_view file, std::string_view name);
 
 // REQUIRES: is_jpeg(bytes), and so on; `bytes` live as long as the decoder.
 OpenDecoder open_bmp(const Blob& bytes);
@@ -61,7 +65,7 @@ OpenDecoder open_gif(const Blob& bytes);
 OpenDecoder open_heic(const Blob& bytes);
 OpenDecoder open_jpeg(const Blob& bytes);
 OpenDecoder open_png(const Blob& bytes);
-OpenDecoder open_ppm(const Blob& bytes);
+OpenDecoder open_pnm(const Blob& bytes);
 OpenDecoder open_tiff(const Blob& bytes);
 OpenDecoder open_webp(const Blob& bytes);
 
@@ -84,6 +88,13 @@ Result<Prepared> prepare(Decoder& decoder, int orientation, const Preprocess& se
 
 inline Error broken(const char* format, const std::string& why) {
   return {ErrorKind::invalid, std::string("the ") + format + " image cannot be decoded: " + why};
+}
+
+// A job has one result, so all images but one would be lost. `command` splits the file.
+inline Error several_images(const char* format, std::size_t count, const char* parts,
+                            const char* command) {
+  return invalid(std::string("the ") + format + " file has " + std::to_string(count) + " " + parts +
+                 ", but hyps takes one image per file; split it with `" + command + "`");
 }
 
 inline Error unreadable(const char* format) {

@@ -37,17 +37,6 @@ std::string_view exif_in_jpeg(std::string_view file) {
   return {};
 }
 
-// Chunks: size of the data, name, data, checksum.
-std::string_view exif_in_png(std::string_view file) {
-  std::uint64_t at = 8;
-  while (at < file.size()) {
-    const std::uint32_t size = number_at(file, at, 4, Order::big);
-    if (part(file, at + 4, 4) == "eXIf") return part(file, at + 8, size);
-    at += std::uint64_t{12} + size;
-  }
-  return {};
-}
-
 // Chunks: name, size of the data, data, padded to an even size. The first one says what follows.
 std::string_view exif_in_webp(std::string_view file) {
   constexpr std::uint32_t kHasExif = 8;
@@ -78,7 +67,7 @@ int orientation_of(std::string_view tiff) {
 int orientation_in(const Blob& file) {
   const std::string_view text = file.text();
   std::string_view exif = is_jpeg(file)   ? exif_in_jpeg(text)
-                          : is_png(file)  ? exif_in_png(text)
+                          : is_png(file)  ? png_chunk(text, "eXIf")
                           : is_webp(file) ? exif_in_webp(text)
                           : is_tiff(file) ? text
                                           : std::string_view();

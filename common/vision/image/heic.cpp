@@ -1,11 +1,13 @@
 // libheif: pictures of iPhones, and AVIF where libheif has its decoder. They come as libheif turns
 // them; it holds them as a whole.
+#include <fmt/format.h>
 #include <libheif/heif.h>
 
 #include <algorithm>
 #include <array>
 #include <cstring>
 
+#include "common/vision/image/alpha.hpp"
 #include "common/vision/image/decoders.hpp"
 
 namespace hyps::image {
@@ -28,32 +30,57 @@ Status check(const heif_error& error) {
   return broken("HEIC", error.message);
 }
 
-std::uint8_t sample_of(const std::uint8_t* row, std::size_t x, int bits) {
-  if (bits == 8) return row[x];
-  std::uint16_t wide = 0;
-  std::memcpy(&wide, row + x * sizeof wide, sizeof wide);
-  return static_cast<std::uint8_t>(wide >> (bits - 8));
+// Before version 1.18, libheif refuses a gain map that also belongs to an item of the type "tmap".
+bool needs_newer_libheif(const Blob& bytes) {
+  constexpr std::uint32_t kFirstWithGainMaps = 0x01'12'00'00;
+  constexpr std::size_t kTypeInItem = 12;  // It is counted from the name of the item's box.
+  const std::string_view file = bytes.text();
+  if (heif_get_version_number() >= kFirstWithGainMaps) return false;
+  for (auto at = file.find("tmap", kTypeInItem); at != std::string_view::npos;
+       at = file.find("tmap", at + 1)) {
+    if (file.substr(at - kTypeInItem, 4) == "infe") return true;
+  }
+  return false;
 }
 
-// libheif's planes of one colour each as rows.
-Status give_rows(const heif_image* image, const Size& size, const TakeRow& take) {
-  constexpr std::array kChannels{heif_channel_R, heif_channel_G, heif_channel_B};
-  std::array<const std::uint8_t*, 3> planes{};
-  std::array<int, 3> strides{};
-  // Some versions of libheif ignore convert_hdr_to_8bit for planar RGB.
-  const int bits = heif_image_get_bits_per_pixel_range(image, heif_channel_R);
-  for (std::size_t c = 0; c < kChannels.size(); ++c) {
-    planes.at(c) = heif_image_get_plane_readonly(image, kChannels.at(c), &strides.at(c));
-    if (planes.at(c) == nullptr || bits < 8 || bits > 16 ||
-        heif_image_get_bits_per_pixel(image, kChannels.at(c)) != (bits == 8 ? 8 : 16)) {
+// One channel of a decoded image.
+struct HeicPlane {
+  const std::uint8_t* row = nullptr;
+  int stride = 0;
+  int bits = 0;  // Some versions of libheif ignore convert_hdr_to_8bit for planar RGB.
+
+  [[nodiscard]] std::uint8_t at(std::size_t x) const {
+    if (bits == 8) return row[x];
+    std::uint16_t wide = 0;
+    std::memcpy(&wide, row + x * sizeof wide, sizeof wide);
+    return static_cast<std::uint8_t>(wide >> (bits - 8));
+  }
+};
+
+Status give_rows(const heif_image* image, const Size& size, Alpha alpha, const TakeRow& take) {
+  std::vector<HeicPlane> planes;
+  for (const heif_channel channel :
+       {heif_channel_R, heif_channel_G, heif_channel_B, heif_channel_Alpha}) {
+    if (channel == heif_channel_Alpha && alpha == Alpha::none) break;
+    HeicPlane& plane = planes.emplace_back();
+    plane.row = heif_image_get_plane_readonly(image, channel, &plane.stride);
+    plane.bits = heif_image_get_bits_per_pixel_range(image, channel);
+    if (plane.row == nullptr || plane.bits < 8 || plane.bits > 16 ||
+        heif_image_get_bits_per_pixel(image, channel) != (plane.bits == 8 ? 8 : 16) ||
+        heif_image_get_width(image, channel) != size.width ||
+        heif_image_get_height(image, channel) != size.height) {
       return broken("HEIC", "its colour format is not supported; send a JPEG");
     }
   }
-  std::vector<std::uint8_t> rgb(static_cast<std::size_t>(3 * size.width));
+  const auto width = static_cast<std::size_t>(size.width);
+  std::vector<std::uint8_t> pixels(planes.size() * width);
   for (std::int64_t y = 0; y < size.height; ++y) {
-    for (std::size_t i = 0; i < rgb.size(); ++i) rgb[i] = sample_of(planes[i % 3], i / 3, bits);
-    take(rgb.data());
-    for (std::size_t c = 0; c < planes.size(); ++c) planes.at(c) += strides.at(c);
+    for (std::size_t c = 0; c < planes.size(); ++c) {
+      for (std::size_t x = 0; x < width; ++x) pixels[x * planes.size() + c] = planes[c].at(x);
+      planes[c].row += planes[c].stride;
+    }
+    if (alpha != Alpha::none) lay_on_white(pixels.data(), width, alpha);
+    take(pixels.data());
   }
   return {};
 }
@@ -64,9 +91,10 @@ class HeicDecoder final : public Decoder {
       : context_(std::move(context)), handle_(std::move(handle)) {
     size = {heif_image_handle_get_width(handle_.get()),
             heif_image_handle_get_height(handle_.get())};
+    const std::int64_t channels = heif_image_handle_has_alpha_channel(handle_.get()) != 0 ? 4 : 3;
     // As it is decoded, and turned or brought to 8 bits.
     const bool is_deep = heif_image_handle_get_luma_bits_per_pixel(handle_.get()) > 8;
-    held_bytes = (is_deep ? 12 : 6) * size.width * size.height;
+    held_bytes = (is_deep ? 4 : 2) * channels * size.width * size.height;
   }
 
   Status read(const TakeRow& take, std::int64_t /*spare_bytes*/) override {
@@ -81,7 +109,11 @@ class HeicDecoder final : public Decoder {
         heif_image_get_primary_height(decoded) != size.height) {
       return broken("HEIC", "its size differs from its header");
     }
-    return give_rows(decoded, size, take);
+    if (heif_image_has_channel(decoded, heif_channel_Alpha) == 0)
+      return give_rows(decoded, size, Alpha::none, take);
+    const bool is_premultiplied = heif_image_handle_is_premultiplied_alpha(handle_.get()) != 0;
+    return give_rows(decoded, size, is_premultiplied ? Alpha::premultiplied : Alpha::straight,
+                     take);
   }
 
  private:
@@ -94,8 +126,22 @@ class HeicDecoder final : public Decoder {
 // Still pictures say "mif1" among their brands; of phones' many the first one may be that, too.
 OpenDecoder open_heic(const Blob& bytes) {
   Context context(heif_context_alloc());
-  HYPS_CHECK(check(heif_context_read_from_memory_without_copy(context.get(), bytes.data(),
-                                                              bytes.size(), nullptr)));
+  const Status opened = check(heif_context_read_from_memory_without_copy(
+      context.get(), bytes.data(), bytes.size(), nullptr));
+  if (!opened && needs_newer_libheif(bytes)) {
+    return broken("HEIC", fmt::format("it has a gain map, as iPhones write since iOS 18, which "
+                                      "needs libheif 1.18, and this machine has {}; use Debian 13 "
+                                      "or the container image, or send a JPEG",
+                                      heif_get_version()));
+  }
+  HYPS_CHECK(opened);
+  const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
+  if (heif_has_compatible_brand(data, static_cast<int>(bytes.size()), "msf1") == 1)
+    return broken("HEIC", "it is an animation; send its frames as still images");
+  // Thumbnails, tiles, depth maps and gain maps are not at the top level.
+  if (const int count = heif_context_get_number_of_top_level_images(context.get()); count > 1)
+    return several_images("HEIC", static_cast<std::size_t>(count), "images",
+                          "heif-convert FILE image.jpg");
   heif_image_handle* primary = nullptr;
   HYPS_CHECK(check(heif_context_get_primary_image_handle(context.get(), &primary)));
   return OpenDecoder(std::make_unique<HeicDecoder>(std::move(context), Handle(primary)));

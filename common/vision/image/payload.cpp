@@ -52,6 +52,13 @@ std::size_t next_jpeg(std::string_view bytes, std::size_t start, std::size_t& im
   return next - bytes.find_first_not_of('\0', at + 2) <= kMaxGap ? next : kNowhere;
 }
 
+// The start of the JPEG that follows the one at `at` and its auxiliary images.
+std::size_t next_frame(std::string_view bytes, std::size_t at) {
+  std::size_t images = 1;
+  for (std::size_t i = 0; i < images && at != kNowhere; ++i) at = next_jpeg(bytes, at, images);
+  return at;
+}
+
 // Resolves the escapes that URLs and JSON strings use for the characters of base64.
 std::string unescaped(std::string_view text) {
   std::string plain;
@@ -118,14 +125,22 @@ std::size_t end_of_jpeg(const Blob& file) {
   return at == kNowhere ? file.size() : at + 2;
 }
 
+std::size_t count_jpeg_frames(const Blob& payload) {
+  constexpr std::size_t kFirstSegments = 64;  // Only a JFIF header precedes an EXIF block.
+  if (!is_jpeg(payload) || payload.text().substr(0, kFirstSegments).find("Exif") != kNowhere)
+    return 1;
+  std::size_t count = 0;
+  for (std::size_t at = 0; at != kNowhere; at = next_frame(payload.text(), at)) ++count;
+  return count;
+}
+
 std::vector<Blob> split_jpegs(const Blob& payload) {
   if (!is_jpeg(payload)) return {payload};
   const std::string_view bytes = payload.text();
   std::vector<Blob> frames;
   for (std::size_t at = 0; at != kNowhere;) {
     const std::size_t start = at;
-    std::size_t images = 1;
-    for (std::size_t i = 0; i < images && at != kNowhere; ++i) at = next_jpeg(bytes, at, images);
+    at = next_frame(bytes, at);
     frames.push_back(Blob::copy_of(bytes.substr(start, at - start)));
   }
   return frames;

@@ -15,6 +15,10 @@ bool looks_like_json(const Blob& payload);
 // The size of a JPEG without what follows its first image, such as a motion photo's video.
 std::size_t end_of_jpeg(const Blob& file);
 
+// The number of frames in a Motion JPEG stream, and 1 for anything else. Phones append gain maps
+// and depth maps to their photos, which have an EXIF block or declare them (MPF).
+std::size_t count_jpeg_frames(const Blob& payload);
+
 // Splits concatenated JPEGs. A photo's thumbnails and auxiliary images (MPF) stay with it. Any
 // other payload is returned as the only element.
 std::vector<Blob> split_jpegs(const Blob& payload);

@@ -39,8 +39,13 @@ bool is_jpeg(const Blob& bytes) { return bytes.text().starts_with("\xff\xd8\xff"
 
 bool is_png(const Blob& bytes) { return bytes.text().starts_with("\x89PNG\r\n\x1a\n"); }
 
-bool is_ppm(const Blob& bytes) {
-  return bytes.text().starts_with("P6") && bytes.text().find_first_of("# \t\n\v\f\r", 2) == 2;
+// A text may begin with "P1" too, so a number or a comment must follow.
+bool is_pnm(const Blob& bytes) {
+  const std::string_view text = bytes.text();
+  if (text.size() < 3 || text[0] != 'P' || text[1] < '1' || text[1] > '6') return false;
+  const std::size_t next = text.find_first_not_of(" \t\n\v\f\r", 2);
+  if (next == std::string_view::npos) return false;
+  return text[next] == '#' || (next > 2 && text[next] >= '0' && text[next] <= '9');
 }
 
 bool is_tiff(const Blob& bytes) {
@@ -81,8 +86,9 @@ const char* unreadable_format(const Blob& bytes) {
       {0, "v/1\x01", "OpenEXR"},
       {0, "#?RADIANCE", "Radiance HDR"},
       {0, "qoif\0"sv, "QOI"},
-      {0, "P4\n", "PBM"},
-      {0, "P5\n", "PGM"},
+      {0, "P7\n", "PAM"},
+      {0, "PF\n", "PFM"},
+      {0, "Pf\n", "PFM"},
       {128, "DICM\2\0"sv, "DICOM"},
   });
   const std::string_view text = bytes.text();
@@ -93,7 +99,7 @@ const char* unreadable_format(const Blob& bytes) {
 }
 
 bool looks_like_image(const Blob& bytes) {
-  return is_jpeg(bytes) || is_png(bytes) || is_webp(bytes) || is_heic(bytes) || is_ppm(bytes) ||
+  return is_jpeg(bytes) || is_png(bytes) || is_webp(bytes) || is_heic(bytes) || is_pnm(bytes) ||
          is_tiff(bytes) || is_bmp(bytes) || is_gif(bytes) || unreadable_format(bytes) != nullptr;
 }
 

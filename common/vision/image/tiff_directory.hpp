@@ -1,7 +1,8 @@
-// Lists the tags of a TIFF file's first page, or those of an EXIF block, which has the same layout.
+// Reads the directories of a TIFF file, or of an EXIF block, which has the same layout.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -18,5 +19,12 @@ struct TiffEntry {
 
 // Reads TIFF and BigTIFF. The result is empty for anything else.
 std::vector<TiffEntry> first_tiff_directory(std::string_view tiff);
+
+// The value of the first entry with this tag, or 0.
+std::uint32_t tiff_value(const std::vector<TiffEntry>& entries, std::uint32_t tag);
+
+// Thumbnails, the reduced levels of a pyramid and masks are no pages. Returns nothing if the list
+// of pages is damaged.
+std::optional<std::size_t> count_tiff_pages(std::string_view tiff);
 
 }  // namespace hyps::image

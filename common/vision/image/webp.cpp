@@ -1,9 +1,9 @@
-// libwebp: still pictures, lossy and lossless. As with PNG the colour below a transparent pixel
-// counts.
+// Decodes still WebP images, lossy and lossless, with libwebp.
 #include <webp/decode.h>
 
 #include <algorithm>
 
+#include "common/vision/image/alpha.hpp"
 #include "common/vision/image/decoders.hpp"
 
 namespace hyps::image {
@@ -35,7 +35,9 @@ std::size_t said_bytes(const Blob& bytes) {
 class WebpDecoder final : public Decoder {
  public:
   WebpDecoder(const Blob& bytes, const WebPBitstreamFeatures& features)
-      : bytes_(bytes), is_lossless_(features.format == kLossless) {
+      : bytes_(bytes),
+        is_lossless_(features.format == kLossless),
+        has_alpha_(features.has_alpha != 0) {
     size = {features.width, features.height};
     held_bytes = bytes_to_decode(features);
   }
@@ -45,9 +47,10 @@ class WebpDecoder final : public Decoder {
   Status read(const TakeRow& take, std::int64_t spare_bytes) override {
     constexpr std::int64_t kMargin = 2;
     constexpr std::int64_t kFewRows = 64;
-    const std::int64_t stride = 3 * size.width;
+    const std::int64_t stride = row_bytes();
     const std::int64_t rows = std::min(size.height, needed_rows + kMargin);
-    const std::int64_t most = is_lossless_ ? rows : std::max(spare_bytes / stride, kFewRows);
+    const std::int64_t reserved = is_lossless_ ? 3 * size.width * size.height : 0;
+    const std::int64_t most = std::max(reserved / stride + spare_bytes / stride, kFewRows);
     std::vector<std::uint8_t> rgb(static_cast<std::size_t>(std::min(most, rows) * stride));
     std::int64_t y = 0;
     while (y < std::min(size.height, needed_rows)) {
@@ -55,12 +58,18 @@ class WebpDecoder final : public Decoder {
       const std::int64_t end = std::min(first + most, rows);
       if (!decode(first, end, rgb)) return broken("WebP", "its data is damaged or ends early");
       const std::int64_t good = end == size.height ? end : end - kMargin;
-      for (; y < good; ++y) take(rgb.data() + (y - first) * stride);
+      for (; y < good; ++y) {
+        std::uint8_t* row = rgb.data() + (y - first) * stride;
+        if (has_alpha_) lay_on_white(row, static_cast<std::size_t>(size.width), Alpha::straight);
+        take(row);
+      }
     }
     return {};
   }
 
  private:
+  [[nodiscard]] std::int64_t row_bytes() const { return (has_alpha_ ? 4 : 3) * size.width; }
+
   [[nodiscard]] bool decode(std::int64_t first, std::int64_t end, std::vector<std::uint8_t>& rgb) {
     WebPDecoderConfig config;
     if (WebPInitDecoderConfig(&config) == 0) return false;
@@ -68,14 +77,15 @@ class WebpDecoder final : public Decoder {
     config.options.crop_top = static_cast<int>(first);
     config.options.crop_width = static_cast<int>(size.width);
     config.options.crop_height = static_cast<int>(end - first);
-    config.output.colorspace = MODE_RGB;
+    config.output.colorspace = has_alpha_ ? MODE_RGBA : MODE_RGB;
     config.output.is_external_memory = 1;
-    config.output.u.RGBA = {rgb.data(), static_cast<int>(3 * size.width), rgb.size()};
+    config.output.u.RGBA = {rgb.data(), static_cast<int>(row_bytes()), rgb.size()};
     return WebPDecode(data_of(bytes_), bytes_.size(), &config) == VP8_STATUS_OK;
   }
 
   const Blob& bytes_;
   bool is_lossless_;
+  bool has_alpha_;
 };
 
 }  // namespace
@@ -86,7 +96,8 @@ OpenDecoder open_webp(const Blob& bytes) {
     return broken("WebP", "its header is damaged or ends early");
   }
   if (bytes.size() < kHeadBytes + said_bytes(bytes)) return broken("WebP", "it ends early");
-  if (features.has_animation != 0) return broken("WebP", "it is an animation; send a still image");
+  if (features.has_animation != 0)
+    return broken("WebP", "it is an animation; split it with `convert FILE -coalesce %d.png`");
   return OpenDecoder(std::make_unique<WebpDecoder>(bytes, features));
 }
 

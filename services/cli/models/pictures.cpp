@@ -192,17 +192,17 @@ std::string marked_as_drawn(std::string jpeg) {
   return jpeg.insert(is_jfif ? kJfifHeaderBytes : 2, kDrawnComment);
 }
 
-Result<Blob> read_picture(const std::string& path) {
+Result<Blob> read_picture(const std::string& path, int stated_bits) {
   if (path == kStandardInput || (path.starts_with(kFramePrefix) && !fs::exists(path))) {
     const auto& frames = standard_input();
     if (!frames) return frames.error();
     for (std::size_t i = 0; i < frames->size(); ++i) {
-      if (path == frame_name(i, frames->size())) return fit_for_sending((*frames)[i]);
+      if (path == frame_name(i, frames->size())) return fit_for_sending((*frames)[i], stated_bits);
     }
     return invalid("standard input holds several images; send one");
   }
   HYPS_TRY(const Blob file, read_file(path, kMaxImageFileBytes));
-  return fit_for_sending(image::without_base64(file));
+  return fit_for_sending(image::without_base64(file), stated_bits);
 }
 
 std::vector<Blob> noise_pictures(int count) {

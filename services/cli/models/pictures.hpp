@@ -29,7 +29,8 @@ std::string marked_as_drawn(std::string jpeg);
 Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& paths,
                                              const FolderSearch& search = {});
 
-Result<Blob> read_picture(const std::string& path);
+// A large image is compressed, for which `stated_bits` is the model's Preprocess::bits.
+Result<Blob> read_picture(const std::string& path, int stated_bits = 0);
 
 // Small pictures of noise: any model that takes images takes them.
 std::vector<Blob> noise_pictures(int count);

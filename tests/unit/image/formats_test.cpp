@@ -1,150 +1,34 @@
 // TIFF, BMP and GIF files, the formats that are only named, and the JPEGs of Samsung's phones.
-#include <gif_lib.h>
 #include <gmock/gmock.h>
 #include <tiffio.h>
 
-#include <functional>
+#include <limits>
 
-#include "common/base/file.hpp"
 #include "common/base/random.hpp"
 #include "common/vision/image/decoders.hpp"
+#include "common/vision/image/recompress.hpp"
+#include "tests/unit/image/format_files.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {
 namespace {
 
+using testing::bmp_of;
+using testing::bmp_of_runs;
+using ::testing::ElementsAre;
+using testing::gif_of;
 using ::testing::HasSubstr;
 using testing::largest_difference;
 using testing::noise;
+using testing::pixels_in;
+using testing::refusal_of;
 using testing::smooth;
-
-Image pixels_in(const std::string& file, std::int64_t memory = kNoLimit) {
-  const auto image = decode_upright(Blob::copy_of(file), memory);
-  EXPECT_TRUE(image.ok()) << image.error().message;
-  return image.ok() ? *image : Image{};
-}
-
-std::string refusal_of(const std::string& file) {
-  const auto image = decode(Blob::copy_of(file));
-  if (image.ok()) return "it was decoded";
-  EXPECT_EQ(image.error().kind, ErrorKind::invalid);
-  return image.error().message;
-}
+using testing::tiff_of;
+using testing::tiff_row;
 
 Image red_as_grey(Image image) {
   for (std::size_t i = 0; i < image.rgb.size(); ++i) image.rgb[i] = image.rgb[i / 3 * 3];
   return image;
-}
-
-struct TiffForm {
-  int compression = COMPRESSION_NONE;
-  int samples = 3;  // One is the red channel as grey, and the fourth is alpha.
-  int bits = 8;
-  int strip_rows = 7;  // 0 means tiles of 16x16 pixels.
-  const char* mode = "wl";
-  std::function<void(TIFF*)> add_tags = [](TIFF* /*tiff*/) {};
-};
-
-std::string tiff_of(const Image& image, const TiffForm& form = {}) {
-  const TemporaryFolder folder;
-  const std::string path = folder.path() / "image.tif";
-  TIFF* tiff = TIFFOpen(path.c_str(), form.mode);
-  TIFFSetField(tiff, TIFFTAG_IMAGEWIDTH, image.width);
-  TIFFSetField(tiff, TIFFTAG_IMAGELENGTH, image.height);
-  TIFFSetField(tiff, TIFFTAG_SAMPLESPERPIXEL, form.samples);
-  TIFFSetField(tiff, TIFFTAG_BITSPERSAMPLE, form.bits);
-  TIFFSetField(tiff, TIFFTAG_PLANARCONFIG, PLANARCONFIG_CONTIG);
-  TIFFSetField(tiff, TIFFTAG_COMPRESSION, form.compression);
-  TIFFSetField(tiff, TIFFTAG_PHOTOMETRIC,
-               form.samples == 1 ? PHOTOMETRIC_MINISBLACK : PHOTOMETRIC_RGB);
-  const std::uint16_t alpha = EXTRASAMPLE_UNASSALPHA;
-  if (form.samples == 4) TIFFSetField(tiff, TIFFTAG_EXTRASAMPLES, 1, &alpha);
-  const bool is_tiled = form.strip_rows == 0;
-  const int columns = is_tiled ? 16 : image.width;
-  const int rows = is_tiled ? 16 : form.strip_rows;
-  TIFFSetField(tiff, is_tiled ? TIFFTAG_TILELENGTH : TIFFTAG_ROWSPERSTRIP, rows);
-  if (is_tiled) TIFFSetField(tiff, TIFFTAG_TILEWIDTH, columns);
-  form.add_tags(tiff);
-  std::uint32_t number = 0;
-  for (int top = 0; top < image.height; top += rows) {
-    for (int left = 0; left < image.width; left += columns) {
-      std::vector<std::uint8_t> block;
-      for (int i = 0; i < columns * (is_tiled ? rows : std::min(rows, image.height - top)); ++i) {
-        const int x = std::min(left + i % columns, image.width - 1);
-        const int y = std::min(top + i / columns, image.height - 1);
-        for (int c = 0; c < form.samples; ++c) {
-          const std::uint8_t sample = c < 3 ? image.rgb[3 * (y * image.width + x) + c] : 9;
-          block.insert(block.end(), form.bits / 8, sample);
-        }
-      }
-      (is_tiled ? TIFFWriteEncodedTile : TIFFWriteEncodedStrip)(tiff, number++, block.data(),
-                                                                std::ssize(block));
-    }
-  }
-  TIFFClose(tiff);
-  return std::string(read_file(path, 1U << 30U)->text());
-}
-
-std::string little_endian(std::initializer_list<std::int64_t> words) {
-  std::string bytes;
-  for (const std::int64_t word : words) {
-    for (int i = 0; i < 4; ++i) bytes += static_cast<char>(word >> (8 * i));
-  }
-  return bytes;
-}
-
-// With 8 bits it holds the red channel as grey, and with 32 bits it has bit masks.
-std::string bmp_of(const Image& image, int bits = 24, int info_size = 40,
-                   bool is_top_down = false) {
-  std::string info =
-      little_endian({info_size, image.width, is_top_down ? -image.height : image.height,
-                     bits << 16 | 1, bits == 32 ? 3 : 0, 0, 0, 0, 0, 0});
-  if (bits == 32) info += little_endian({0xFF0000, 0xFF00, 0xFF});
-  info.resize(std::max<std::size_t>(info.size(), info_size));
-  for (int grey = 0; bits == 8 && grey < 256; ++grey) info += little_endian({grey * 0x010101});
-  std::string pixels;
-  for (int row = 0; row < image.height; ++row) {
-    const int y = is_top_down ? row : image.height - 1 - row;
-    for (int x = 0; x < image.width; ++x) {
-      const std::uint8_t* rgb = &image.rgb[3 * (y * image.width + x)];
-      const int pixel = bits == 8 ? rgb[0] : rgb[0] << 16 | rgb[1] << 8 | rgb[2];
-      pixels += little_endian({pixel}).substr(0, bits / 8);
-    }
-    pixels.resize((pixels.size() + 3) / 4 * 4);
-  }
-  return "BM" + little_endian({0, 0, 14 + std::ssize(info)}) + info + pixels;
-}
-
-// Each frame holds its red channel as grey. The background is 7, and shows in the margin.
-std::string gif_of(const std::vector<Image>& frames, bool is_interlaced = false, int margin = 0) {
-  std::string file;
-  const auto append = [](GifFileType* gif, const GifByteType* bytes, int count) {
-    static_cast<std::string*>(gif->UserData)->append(bytes, bytes + count);
-    return count;
-  };
-  GifFileType* gif = EGifOpen(&file, append, nullptr);
-  gif->SWidth = frames[0].width + margin;
-  gif->SHeight = frames[0].height + margin;
-  gif->SBackGroundColor = 7;
-  gif->SColorResolution = 8;
-  std::vector<GifColorType> greys;
-  for (GifByteType grey = 0; greys.size() < 256; ++grey) greys.push_back({grey, grey, grey});
-  ColorMapObject palette{256, 8, false, greys.data()};
-  EGifPutScreenDesc(gif, gif->SWidth, gif->SHeight, 8, 7, &palette);
-  EGifPutComment(gif, "an extension");
-  for (const Image& frame : frames) {
-    EGifPutImageDesc(gif, margin, margin, frame.width, frame.height, is_interlaced, nullptr);
-    using Passes = std::vector<std::pair<int, int>>;
-    for (const auto& [first, step] :
-         is_interlaced ? Passes{{0, 8}, {4, 8}, {2, 4}, {1, 2}} : Passes{{0, 1}}) {
-      for (int y = first; y < frame.height; y += step) {
-        for (int x = 0; x < frame.width; ++x)
-          EGifPutPixel(gif, frame.rgb[3 * (y * frame.width + x)]);
-      }
-    }
-  }
-  EGifCloseFile(gif, nullptr);
-  return file;
 }
 
 std::string with_samsungs_scan(std::string jpeg) {
@@ -198,6 +82,52 @@ TEST(Tiff, WithADamagedJpegInsideIsRefused) {
   EXPECT_THAT(refusal_of(file), HasSubstr("the TIFF image cannot be decoded"));
 }
 
+TEST(Tiff, MayEndWithAJpegThatIsTooTallButNotTooShort) {
+  const auto with_last_strip = [](int rows) {
+    return testing::tiff_of_jpegs(red_as_grey(smooth(64, 40)), 16, rows);
+  };
+  EXPECT_LE(largest_difference(pixels_in(with_last_strip(16)), red_as_grey(smooth(64, 40))), 8);
+  EXPECT_THAT(refusal_of(with_last_strip(4)), HasSubstr("the TIFF image cannot be decoded"));
+}
+
+TEST(Tiff, MayHaveAnyDepth) {
+  using std::string_literals::operator""s;
+  const auto grey = [](const std::string& file) { return testing::reds_of(pixels_in(file)); };
+  EXPECT_THAT(grey(tiff_row("\x00\x08\x00\xff\xf0"s, 3, {.samples = 1, .bits = 12})),
+              ElementsAre(0, 128, 255));
+  EXPECT_THAT(grey(tiff_row("\x0f\x80", 3, {.samples = 1, .bits = 3})), ElementsAre(0, 109, 255));
+  EXPECT_THAT(grey(tiff_row(testing::bytes_of<std::uint16_t>({0, 65535}), 2,
+                            {.samples = 1, .bits = 16, .photometric = PHOTOMETRIC_MINISWHITE})),
+              ElementsAre(255, 0));
+  EXPECT_THAT(
+      pixels_in(tiff_row(testing::bytes_of<std::uint16_t>({2570, 0, 0, 0, 0, 0, 0, 2570}), 2,
+                         {.samples = 4, .bits = 16, .photometric = PHOTOMETRIC_SEPARATED}))
+          .rgb,
+      ElementsAre(245, 255, 255, 245, 245, 245));
+}
+
+TEST(Tiff, MayHaveFloatsFromZeroToOne) {
+  const auto floats = [](float last) {
+    const auto mark = [](TIFF* tiff) {
+      TIFFSetField(tiff, TIFFTAG_SAMPLEFORMAT, SAMPLEFORMAT_IEEEFP);
+    };
+    return tiff_row(testing::bytes_of<float>({0, last}), 2,
+                    {.samples = 1, .bits = 32, .add_tags = mark});
+  };
+  EXPECT_THAT(testing::reds_of(pixels_in(floats(0.2F))), ElementsAre(0, 51));
+  for (const float outside : {1.1F, -0.1F, 1e30F, std::numeric_limits<float>::quiet_NaN()})
+    EXPECT_THAT(refusal_of(floats(outside)), HasSubstr("between 0 and 1;"));
+}
+
+TEST(Tiff, MayStoreEachColourByItself) {
+  const Image image = noise(37, 29, 9);
+  for (const int rows : {7, 0}) {
+    const std::string file =
+        tiff_of(image, {.samples = 4, .bits = 16, .strip_rows = rows, .is_planar = true});
+    EXPECT_EQ(largest_difference(pixels_in(file), image), 0) << rows;
+  }
+}
+
 TEST(Tiff, OfSignedSamplesIsRefused) {
   const auto sign = [](TIFF* tiff) { TIFFSetField(tiff, TIFFTAG_SAMPLEFORMAT, SAMPLEFORMAT_INT); };
   EXPECT_THAT(refusal_of(tiff_of(smooth(8, 8), {.add_tags = sign})), HasSubstr("not unsigned"));
@@ -215,10 +145,83 @@ TEST(Bmp, GivesBackEveryPixel) {
   }
 }
 
-TEST(Gif, GivesItsFirstFrame) {
+TEST(Bmp, MayBeRunLengthEncoded) {
+  using std::string_literals::operator""s;
+  // Each has a run that is too long, single pixels, and a jump. The last row comes first.
+  const std::string eight = "\6\7\0\0"s + "\0\3\1\2\3\0\1\4\0\0"s + "\0\2\2\0\2\5\0\1"s;
+  EXPECT_THAT(testing::reds_of(pixels_in(bmp_of_runs(eight, 8, 4, 3))),
+              ElementsAre(0, 0, 5, 5, 1, 2, 3, 4, 7, 7, 7, 7));
+  const std::string four = "\6\x78\0\0"s + "\0\3\x12\x30\1\x40\0\0"s + "\0\2\2\0\2\x56\0\1"s;
+  EXPECT_THAT(testing::reds_of(pixels_in(bmp_of_runs(four, 4, 4, 3))),
+              ElementsAre(0, 0, 5, 6, 1, 2, 3, 4, 7, 8, 7, 8));
+  for (std::size_t size = 0; size < eight.size(); ++size)
+    EXPECT_THAT(refusal_of(bmp_of_runs(eight.substr(0, size), 8, 4, 3)), HasSubstr("ends early"));
+}
+
+TEST(Bmp, MayHaveTheHeaderOfOs2) {
+  const std::string header =
+      "BM" + testing::bytes_of<std::uint32_t>({0, 0, 32, 12, 0x10002, 0x10001});
+  EXPECT_THAT(pixels_in(header + "\3\2\1\6\5\4" + "\x80pad").rgb, ElementsAre(4, 5, 6, 1, 2, 3));
+}
+
+TEST(Pnm, MayBeGreyBlackAndWhiteOrText) {
+  using std::string_literals::operator""s;
+  for (const std::string& file :
+       {"P1\n3 2\n101\n0 1 0\n"s, "P4 3 2\n\xa0\x40"s, "P2\n# a comment\n3 2\n15\n0 15 0\n15 0 15"s,
+        "P5 3 2 255\n\0\xff\0\xff\0\xff\n"s}) {
+    EXPECT_THAT(testing::reds_of(pixels_in(file)), ElementsAre(0, 255, 0, 255, 0, 255)) << file;
+    EXPECT_THAT(refusal_of(file.substr(0, file.size() - 3)), HasSubstr("ends early")) << file;
+  }
+  EXPECT_THAT(pixels_in("P3 1 1 255 1 2 3\n").rgb, ElementsAre(1, 2, 3));
+  EXPECT_THAT(refusal_of("P2 1 1 15 16\n"), HasSubstr("damaged"));
+  EXPECT_FALSE(looks_like_image(Blob::copy_of("P1 means that it is urgent")));
+}
+
+TEST(SeveralImages, AreRefusedWithTheirNumber) {
+  const Image image = noise(8, 8, 10);
+  for (const char* mode : {"wl", "w8b"})
+    EXPECT_THAT(
+        refusal_of(tiff_of(
+            image, {.mode = mode, .later_pages = {0, FILETYPE_REDUCEDIMAGE, FILETYPE_PAGE}})),
+        HasSubstr("the TIFF file has 3 pages, but hyps takes one image per file; split it with "
+                  "`tiffsplit"));
+  EXPECT_THAT(refusal_of(gif_of({image, image, image})), HasSubstr("GIF file has 3 frames"));
+  EXPECT_THAT(refusal_of(testing::ppm_of(image) + "\nP1 1 1 0\nP2 1 1 9 9"),
+              HasSubstr("PNM file has 3 images"));
+  const std::string png = testing::png_of(image, testing::Png::rgb);
+  EXPECT_THAT(refusal_of(testing::with_chunk(png, "acTL", std::string("\0\0\0\2\0\0\0\0", 8))),
+              HasSubstr("PNG file has 2 frames"));
+  const std::string jpeg = testing::jpeg_of(image, testing::Jpeg::colour);
+  EXPECT_THAT(refusal_of(jpeg + jpeg), HasSubstr("JPEG file has 2 frames"));
+  EXPECT_FALSE(recompress(Blob::of(jpeg + jpeg), jpeg.size(), kNoLimit).ok());
+}
+
+TEST(SeveralImages, DoNotIncludeThumbnailsOrGainMaps) {
+  using std::string_literals::operator""s;
+  const Image image = noise(8, 8, 11);
+  EXPECT_EQ(pixels_in(tiff_of(image, {.strip_rows = 0, .later_pages = {0, 0}})).rgb, image.rgb)
+      << "an unmarked pyramid";
+  EXPECT_EQ(
+      pixels_in(tiff_of(image, {.later_pages = {FILETYPE_REDUCEDIMAGE, FILETYPE_REDUCEDIMAGE}}))
+          .rgb,
+      image.rgb);
+  const std::string jpeg = testing::jpeg_of(image, testing::Jpeg::colour);
+  const std::string two_images = "\xff\xe2\0\x12MPF\0\xb0\1\0\4\0\0\0\1\0\0\0\2"s;
+  for (const std::string& photo :
+       {testing::with_exif(jpeg, testing::exif_of(1)), std::string(jpeg).insert(2, two_images)})
+    EXPECT_EQ(pixels_in(photo + jpeg).rgb, pixels_in(jpeg).rgb);
+}
+
+TEST(SeveralImages, AreRefusedIfOnlyTheFirstIsLeft) {
+  const Image image = noise(8, 8, 12);
+  EXPECT_THAT(refusal_of(tiff_of(image, {.later_pages = {0}}).substr(0, tiff_of(image).size())),
+              HasSubstr("list of pages is damaged or ends early"));
+}
+
+TEST(Gif, GivesBackEveryPixel) {
   const Image first = noise(37, 29, 4);
   for (const bool is_interlaced : {false, true}) {
-    const Image decoded = pixels_in(gif_of({first, noise(37, 29, 5)}, is_interlaced));
+    const Image decoded = pixels_in(gif_of({first}, is_interlaced));
     EXPECT_EQ(largest_difference(decoded, red_as_grey(first)), 0) << is_interlaced;
   }
   EXPECT_THAT(pixels_in(gif_of({{1, 1, {200, 0, 0}}}, false, /*margin=*/1)).rgb,
@@ -242,7 +245,8 @@ TEST(RecentFormats, AreDecodedAlikeOrRefusedWhateverIsFlipped) {
   const Image image = noise(21, 18, 7);
   for (const std::string& intact :
        {tiff_of(image), tiff_of(image, {.compression = COMPRESSION_LZW, .strip_rows = 0}),
-        bmp_of(image, 32), bmp_of(image, 8), gif_of({image})}) {
+        tiff_of(image, {.samples = 4, .bits = 16, .strip_rows = 0}), bmp_of(image, 32),
+        bmp_of(image, 8), gif_of({image})}) {
     for (std::uint64_t seed = 0; seed < 600; ++seed) {
       Random random(seed);
       std::string file = intact;

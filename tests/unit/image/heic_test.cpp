@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 
 #include "common/vision/image/placement.hpp"
@@ -27,12 +28,22 @@ heif_error append(heif_context* /*context*/, const void* bytes, std::size_t size
   return {heif_error_Ok, heif_suberror_Unspecified, ""};
 }
 
-// How it is to be turned stands in the file itself; `exif` is a block that it has, too.
-Blob heic_of(const Image& image, int orientation = 1, const std::string& exif = "", int bits = 8) {
+struct HeicForm {
+  int orientation = 1;  // It is stored outside EXIF.
+  std::string exif = {};
+  int bits = 8;
+  std::optional<std::uint8_t> alpha = {};  // REQUIRES: 8 bits.
+  int copies = 1;
+};
+
+Blob heic_of(const Image& image, const HeicForm& form = {}) {
+  const auto& [orientation, exif, bits, alpha, copies] = form;
   heif_image* picture = nullptr;
-  check(heif_image_create(
-      image.width, image.height, heif_colorspace_RGB,
-      bits == 8 ? heif_chroma_interleaved_RGB : heif_chroma_interleaved_RRGGBB_BE, &picture));
+  check(heif_image_create(image.width, image.height, heif_colorspace_RGB,
+                          alpha       ? heif_chroma_interleaved_RGBA
+                          : bits == 8 ? heif_chroma_interleaved_RGB
+                                      : heif_chroma_interleaved_RRGGBB_BE,
+                          &picture));
   const std::unique_ptr<heif_image, decltype(&heif_image_release)> own_picture(picture,
                                                                                &heif_image_release);
   check(heif_image_add_plane(picture, heif_channel_interleaved, image.width, image.height, bits));
@@ -44,6 +55,7 @@ Blob heic_of(const Image& image, int orientation = 1, const std::string& exif = 
       const int sample = image.rgb[3 * y * image.width + i] << (bits - 8);
       if (bits > 8) *next++ = static_cast<std::uint8_t>(sample >> 8);
       *next++ = static_cast<std::uint8_t>(sample);
+      if (alpha && i % 3 == 2) *next++ = *alpha;
     }
   }
 
@@ -61,6 +73,8 @@ Blob heic_of(const Image& image, int orientation = 1, const std::string& exif = 
   check(heif_context_encode_image(context.get(), picture, encoder, options.get(), &handle));
   const std::unique_ptr<heif_image_handle, decltype(&heif_image_handle_release)> own_handle(
       handle, &heif_image_handle_release);
+  for (int i = 1; i < copies; ++i)
+    check(heif_context_encode_image(context.get(), picture, encoder, options.get(), nullptr));
   if (!exif.empty()) {
     check(heif_context_add_exif_metadata(context.get(), handle, exif.data(),
                                          static_cast<int>(exif.size())));
@@ -90,7 +104,7 @@ constexpr int kLittle = 12;  // what compression changes
 
 TEST_F(Heic, DecodesTenBits) {
   const Image original = smooth(64, 80);
-  EXPECT_LE(largest_difference(seen(heic_of(original, 1, "", 10)), original), kLittle);
+  EXPECT_LE(largest_difference(seen(heic_of(original, {.bits = 10})), original), kLittle);
 }
 
 TEST_F(Heic, GivesBackItsColours) {
@@ -111,10 +125,31 @@ TEST_F(Heic, IsTurnedAsItSaysAndNotAgainAsExifDoes) {
       put_row(original.rgb.data() + std::ptrdiff_t{3} * y * original.width, y, turn, turned);
     }
     const Image expected{turned.width, turned.height, std::move(turned.data)};
-    EXPECT_LE(largest_difference(seen(heic_of(original, orientation, exif_of(6))), expected),
+    EXPECT_LE(largest_difference(seen(heic_of(original, {orientation, exif_of(6)})), expected),
               kLittle)
         << orientation;
   }
+}
+
+TEST_F(Heic, IsLaidOnWhite) {
+  Image expected = smooth(64, 64);
+  for (std::uint8_t& value : expected.rgb) value = static_cast<std::uint8_t>(204 + value / 5);
+  EXPECT_LE(largest_difference(seen(heic_of(smooth(64, 64), {.alpha = 51})), expected), kLittle);
+}
+
+TEST_F(Heic, IsRefusedWithSeveralImages) {
+  EXPECT_THAT(decode(heic_of(smooth(64, 64), {.copies = 2})).error().message,
+              HasSubstr("HEIC file has 2 images"));
+}
+
+TEST_F(Heic, BlamesAnOldLibheifOnlyForAGainMap) {
+  std::string file(heic_of(smooth(64, 64), {.exif = exif_of(1)}).text());
+  file.replace(file.find("pitm"), 4, "free");  // No version opens it now.
+  EXPECT_THAT(decode(Blob::copy_of(file)).error().message, ::testing::Not(HasSubstr("Debian 13")));
+  file.replace(file.find("Exif"), 4, "tmap");
+  const bool is_old = heif_get_version_number_major() == 1 && heif_get_version_number_minor() < 18;
+  EXPECT_EQ(decode(Blob::copy_of(file)).error().message.find("Debian 13") != std::string::npos,
+            is_old);
 }
 
 TEST_F(Heic, IsRefusedWhenItEndsEarly) {

@@ -67,7 +67,7 @@ TEST(Ingest, SaysWhatIsWrongWithThePayload) {
   EXPECT_THAT(problem("", no_proto), HasSubstr("empty"));
   EXPECT_THAT(
       problem("hello", no_proto),
-      HasSubstr("5 bytes is not an image (JPEG, PNG, WebP, HEIC, TIFF, BMP, GIF, PPM; binary or "
+      HasSubstr("5 bytes is not an image (JPEG, PNG, WebP, HEIC, TIFF, BMP, GIF, PNM; binary or "
                 "base64), a .npy or .npz file or an ONNX TensorProto (bad proto)"));
   EXPECT_THAT(problem("\xff\xd8\xff", no_proto), HasSubstr("JPEG"));
   const cnn::Tensor small = cnn::Tensor::floats({1, 3}, {1, 2, 3});

@@ -75,7 +75,7 @@ std::vector<std::uint8_t> png_row(const Image& image, Png kind, int y) {
       row.push_back(rgb[c]);
       if (kind == Png::rgb16) row.push_back(rgb[c]);  // v * 257 is exactly v in 16 bits
     }
-    if (kind == Png::rgba || kind == Png::gray_alpha) row.push_back(static_cast<std::uint8_t>(x));
+    if (kind == Png::rgba || kind == Png::gray_alpha) row.push_back(255);
   }
   if (kind != Png::gray1) return row;
   std::vector<std::uint8_t> bits((row.size() + 7) / 8);
