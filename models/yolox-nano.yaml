@@ -1,6 +1,7 @@
 # YOLOX nano as Megvii exports it; every key: docs/model-settings.md
 detector: yolox
 resize: letterbox
+filter: opencv
 channels: bgr
 scale: 1
 mean: 0

@@ -113,8 +113,14 @@ async function deployFiles(fields: FormData) {
     return [ending ? `${name}.${ending}` : file.name, file];
   }));
   if (files.size < chosen.length) throw new Error('Choose at most one .txt file and one .yaml file.');
-  return deploy(`${name}.onnx`, files, fields.get('mode') === 'fast');
+  return deploy(`${name}.onnx`, files, fields.get('mode') === 'fast', String(fields.get('preprocess')));
 }
+
+// These are the kinds of common/vision/image/kinds.cpp.
+const PREPROCESSING = [
+  ['imagenet', 'torchvision’s classifiers'], ['clip', 'OpenAI’s CLIP'], ['0-to-1', 'RGB from 0 to 1'], ['minus-1-to-1', 'RGB from -1 to 1'],
+  ['0-to-255', 'RGB from 0 to 255'], ['keras-caffe', 'Keras’s VGG and ResNet'], ['keras-tf', 'Keras’s MobileNet and Inception'], ['keras-torch', 'Keras’s DenseNet'],
+];
 
 const Deploy = () => (
   <ActionForm submit="Deploy" command={['deploy', 'MODEL.onnx', '--fast']} run={deployFiles}>
@@ -122,6 +128,10 @@ const Deploy = () => (
     <p class="dim">Choose the .onnx file together with its labels (.txt), settings (.yaml) and external weights, if it has any.</p>
     <label>Name (optional) <input name="name" /></label>
     <p class="dim">The default is the file’s name. A model of the same name is replaced.</p>
+    <label>Preprocessing
+      <select name="preprocess"><option value="">As the model states</option>{PREPROCESSING.map(([kind, text]) => <option key={kind} value={kind}>{kind}: {text}</option>)}</select>
+    </label>
+    <p class="dim">If the files do not say how images are prepared, choose how the model was trained. Otherwise it refuses images.</p>
     <label>Results <select name="mode"><option value="fast">Fast, for cameras</option><option value="exact">Exactly reproducible</option></select></label>
   </ActionForm>
 );

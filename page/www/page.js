@@ -362,12 +362,12 @@
   var endSession = () => post("log-out");
   var checkAccess = () => post("check");
   var perform = async (action, fields) => (await post(action, JSON.stringify(fields))).output;
-  async function deploy(model, files, fast) {
+  async function deploy(model, files, fast, preprocess) {
     const sorted = [...files].sort(([a4], [b]) => a4 < b ? -1 : 1);
     const body = new Blob(sorted.map(([, file]) => file));
     const { max_model_bytes: limit } = await checkAccess();
     if (body.size > limit) throw new Error(`the files exceed ${bytes(limit)}; use \`hyps deploy\`, or raise the gateway’s max_model_bytes`);
-    const upload = { model, fast, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size])) };
+    const upload = { model, fast, preprocess, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size])) };
     return (await post("deploy", body, { "Hyps-Upload": asHeader(upload) })).output;
   }
 
@@ -1625,8 +1625,18 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       return [ending ? `${name}.${ending}` : file.name, file];
     }));
     if (files.size < chosen.length) throw new Error("Choose at most one .txt file and one .yaml file.");
-    return deploy(`${name}.onnx`, files, fields.get("mode") === "fast");
+    return deploy(`${name}.onnx`, files, fields.get("mode") === "fast", String(fields.get("preprocess")));
   }
+  var PREPROCESSING = [
+    ["imagenet", "torchvision’s classifiers"],
+    ["clip", "OpenAI’s CLIP"],
+    ["0-to-1", "RGB from 0 to 1"],
+    ["minus-1-to-1", "RGB from -1 to 1"],
+    ["0-to-255", "RGB from 0 to 255"],
+    ["keras-caffe", "Keras’s VGG and ResNet"],
+    ["keras-tf", "Keras’s MobileNet and Inception"],
+    ["keras-torch", "Keras’s DenseNet"]
+  ];
   var Deploy = () => /* @__PURE__ */ a3(ActionForm, { submit: "Deploy", command: ["deploy", "MODEL.onnx", "--fast"], run: deployFiles, children: [
     /* @__PURE__ */ a3("label", { children: [
       "Files ",
@@ -1638,6 +1648,18 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       /* @__PURE__ */ a3("input", { name: "name" })
     ] }),
     /* @__PURE__ */ a3("p", { class: "dim", children: "The default is the file’s name. A model of the same name is replaced." }),
+    /* @__PURE__ */ a3("label", { children: [
+      "Preprocessing",
+      /* @__PURE__ */ a3("select", { name: "preprocess", children: [
+        /* @__PURE__ */ a3("option", { value: "", children: "As the model states" }),
+        PREPROCESSING.map(([kind, text]) => /* @__PURE__ */ a3("option", { value: kind, children: [
+          kind,
+          ": ",
+          text
+        ] }, kind))
+      ] })
+    ] }),
+    /* @__PURE__ */ a3("p", { class: "dim", children: "If the files do not say how images are prepared, choose how the model was trained. Otherwise it refuses images." }),
     /* @__PURE__ */ a3("label", { children: [
       "Results ",
       /* @__PURE__ */ a3("select", { name: "mode", children: [

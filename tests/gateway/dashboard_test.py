@@ -8,7 +8,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-from installation import Installation, children_of, eventually, is_running
+from installation import ROOT, Installation, children_of, eventually, is_running, jpeg
 from sources import start_webcam
 
 
@@ -26,8 +26,9 @@ class Dashboard(unittest.TestCase):
         status, reply = self.site.call("/dashboard/" + action, body, headers)
         return status, reply.get("output") or reply.get("error", "")
 
-    def deploy(self, files, model="new.onnx"):
-        upload = {"model": model, "files": {name: len(data) for name, data in files.items()}}
+    def deploy(self, files, model="new.onnx", **options):
+        upload = {"model": model, "files": {name: len(data) for name, data in files.items()},
+                  **options}
         body = b"".join(files[name] for name in sorted(files))
         return self.act("deploy", body, {"Hyps-Upload": json.dumps(upload)})
 
@@ -56,6 +57,16 @@ class Dashboard(unittest.TestCase):
             self.assertEqual(self.site.call("/", None, headers | {"Upgrade": "websocket"})[0], 403)
         self.expect(400, "Hyps-Login", self.act("drain", {"name": "w1"}, {"Hyps-Login": ""}))
         self.assertFalse(self.site.json("get", "workers")["workers"][0]["draining"])
+
+    def test_an_upload_refuses_images_until_it_names_its_preprocessing(self):
+        site = self.site.start()
+        files = {"new.onnx": (ROOT / "models/shapes.onnx").read_bytes()}
+        self.expect(200, "preprocessing is unknown", self.deploy(files))
+        status, reply = site.call("/v1/models/new/infer", jpeg())
+        self.expect(400, "--preprocess", (status, reply["error"]))
+        self.expect(400, "must name a kind", self.deploy(files, preprocess="../new.yaml"))
+        self.expect(200, "publish images", self.deploy(files, preprocess="0-to-1"))
+        self.assertEqual(site.call("/v1/models/new/infer", jpeg())[0], 200)
 
     def test_fields_stay_values_and_the_cameras_password_stays_private(self):
         site = self.site.start()

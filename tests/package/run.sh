@@ -214,6 +214,7 @@ fi
 if [[ -f ${HYPS_ASSETS:-}/detectors/yolox_nano.onnx ]]; then
   say "YOLOX-nano on a photograph"
   cp "$HYPS_ASSETS"/{detectors/yolox_nano.onnx,photos/darknet_dog.jpg} "$work/second/root/"
+  echo 'filter: bilinear' >"$work/second/root/yolox_nano.yaml" # The reference boxes were recorded with Pillow.
   expect 0 "is ready" on second hyps deploy /root/yolox_nano.onnx --labels $models/yolox-nano.labels.txt --timeout 600
   on second hyps infer --model yolox_nano /root/darknet_dog.jpg --timeout 600 -o json |
     "$root/tests/package/check_boxes.py" "$HYPS_ASSETS/detectors/yolox_nano.boxes.tsv" || fail "the boxes are wrong"

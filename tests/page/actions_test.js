@@ -43,6 +43,10 @@ describe('A cluster with logins and roles', () => {
     await shoot(page, 'deploy', false);
     await panel.getByLabel('Files').setInputFiles(readdirSync(model('')).filter(name => /^traffic\.(onnx|yaml|labels)/.test(name)).map(model));
     await panel.getByLabel('Name').fill('street');
+    await panel.getByLabel('Preprocessing').selectOption('clip');
+    await button(panel, 'Deploy').click();
+    await panel.getByRole('alert').getByText('would override --preprocess clip').waitFor();
+    await panel.getByLabel('Preprocessing').selectOption('');
     await submit(panel, 'Deploy', 'street is ready');
     assert.match((await cluster.hyps('export')).stdout, /fast: true/);
   });

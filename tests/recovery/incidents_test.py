@@ -67,7 +67,7 @@ class Incidents(unittest.TestCase):
                  node("Mul", ["large", "big"], ["y"])]
         shapes = [("x", 1, [1, 3, 8, 8])], [("y", 1, [1, 3])]
         save_model(site.home / "classes.onnx", nodes, *shapes, {"big": np.full(3, 1e30)})
-        site.hyps("deploy", "classes.onnx", "--no-test")
+        site.hyps("deploy", "classes.onnx", "--no-test", "--preprocess", "imagenet")
         text = site.hyps("infer", "--model", "classes", STAR, "-o", "json", code=1)
         outcome = json.JSONDecoder().raw_decode(text)[0][0]
         self.assertEqual((outcome["error_code"], outcome["culprit"]), ("not_finite", "model"))

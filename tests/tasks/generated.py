@@ -53,6 +53,11 @@ def model_of(outputs, sees, shape, dtype):
     return helper.make_model(graph, opset_imports=[helper.make_opsetid("", 13)])
 
 
+def rename_input(graph):
+    """Gives the input the name that it has in PaddleOCR."""
+    graph.input[0].name = graph.node[0].input[0] = "x"
+
+
 class ModelTest(unittest.TestCase):
     def setUp(self):
         self.hyps = Program(BIN, self.enterContext(tempfile.TemporaryDirectory()))

@@ -100,7 +100,7 @@ class Transformers(Base):
         self.model([[[3, 4], [-3, 0], [0, 2]]], sees=COLOUR / 255)
         self.set_slack(1000)
         for key, embedding in ("", [0.6, 0.8]), ("pooling: mean", [0, 1]):
-            self.write("m.yaml", "task: embed\n" + key)
+            self.write("m.yaml", "task: embed\npreprocessing: 0-to-1\n" + key)
             self.assertEqual(self.result()["embedding"], embedding)
         self.write("m.yaml", "pooling: mean")
         self.says("needs 'task: embed'")
@@ -163,6 +163,7 @@ class Advice(Base):
 
     def test_a_depth_map_is_not_taken_for_boxes(self):
         self.model(np.ones((1, 32, 32)))
+        self.write("m.yaml", "preprocessing: imagenet")
         self.gives_tensors("looks like a map")
         self.assertNotIn("detector", self.hyps.call("inspect", "m.onnx")[0])
 

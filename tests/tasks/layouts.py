@@ -112,10 +112,9 @@ class Families(Base):
         self.finds(UNNAMED)
         self.model({"output0": columns(84, CENTRED + SCORES), "features": [[1, 2]]})
         self.write("m.yaml", "detector: yolov8")
-        self.finds(UNNAMED)
-        self.says("only the first of the 2 outputs is read; set 'outputs: [\"output0\"]'", code=0)
+        self.says("only the first of the 2 outputs; set 'outputs: [\"output0\"]'")
         self.write("m.yaml", "detector: yolov8\noutputs: [output0]")
-        self.assertNotIn("only the first", self.errors())
+        self.finds(UNNAMED)
 
     def test_labels_do_not_change_the_family(self):
         self.model(rows(84, [0.5, 0.5, 0, 0, 1] + SCORES), sees=BYTES_BGR)
@@ -127,7 +126,7 @@ class Families(Base):
         parts = {"boxes": [CORNERS], "scores": [0.75], "labels": [2]}
         for outputs in [[row]], [[[row]]], parts:
             self.model(outputs)
-            self.write("m.yaml", "detector: finished\ncolumns: [box, score, class]")
+            self.write("m.yaml", "detector: finished\ncolumns: [box, score, class]\nmean: 0")
             self.finds(UNNAMED)
 
     def test_distances_per_stride(self):
@@ -211,6 +210,7 @@ background: last
 
     def test_cumsum_positions(self):
         self.model([[1, 2, 3]], sees=IMAGENET)
+        self.write("m.yaml", "preprocessing: imagenet")
 
         def change(graph):
             graph.initializer.append(numpy_helper.from_array(np.array(1), "axis"))
@@ -272,16 +272,14 @@ class Advice(Base):
 
     def test_centre_for_yolox(self):
         self.model(rows(84, [4.5, 2.5, 0, 0, 1] + SCORES), sees=BYTES_BGR)
-        for keys in "", "box: centre":
-            self.write("m.yaml", keys)
-            self.assertRegex(self.hyps.call("inspect", "m.onnx")[0],
-                             r"\nbox +cell_offsets +yolox defaults\n")
-            self.finds({**UNNAMED, "box": [64, 32, 80, 48]})
-            self.assertEqual("'box: centre' is ignored" in self.errors(), bool(keys))
+        self.assertRegex(self.hyps.call("inspect", "m.onnx")[0],
+                         r"\nbox +cell_offsets +yolox defaults\n")
+        self.finds({**UNNAMED, "box": [64, 32, 80, 48]})
         self.model(rows(84, CENTRED + [1] + SCORES), sees=BYTES_BGR)
-        self.follow("columns", code=0, keeping="box: centre")
+        self.write("m.yaml", "box: centre")
+        self.says("'box: centre' has no effect")
+        self.follow("columns", keeping="box: centre")
         self.finds(IN_CORNER)
-        self.assertNotIn("ignored", self.errors())
 
     def test_probabilities_are_no_darknet_grids(self):
         self.model(dict(reversed(anchor_grids((62, 45)).items())))
@@ -345,14 +343,14 @@ class Advice(Base):
         box = [32.2, 20.2, 48.2, 28.2]
         for row in ([0, *box, 0.75, 2], [0, 2, 0.75, *box], [2, 0.75, *box], [*box, 2, 0.75]):
             self.with_nms("rows", row)
-            self.write("m.yaml", "")
-            self.follow("columns")
+            self.write("m.yaml", "mean: 0")
+            self.follow("columns", keeping="mean: 0")
             self.finds({**UNNAMED, "box": [64.4, 8.4, 96.4, 24.4]})
 
     def test_fractions(self):
         self.with_nms("rows", [0.5, 0.125, 0.75, 0.375, 0.75, 2], sees=STRETCHED)
         self.write("m.yaml", "resize: stretch")
-        self.follow("unit")
+        self.follow("unit", keeping="preprocessing: 0-to-1")
         self.finds(UNNAMED)
 
     def test_centres_beside_scores(self):
@@ -361,7 +359,7 @@ class Advice(Base):
         self.follow("box")
         self.finds(UNNAMED)
         self.write("m.yaml", "")
-        self.follow("detector: none")
+        self.follow("detector: none", keeping="preprocessing: 0-to-1")
         self.assertEqual(list(self.result()), ["outputs"])
 
     def test_offsets_to_priors(self):
@@ -401,16 +399,17 @@ class Advice(Base):
             self.model({"logits": rows(100, scores, rest=rest), "pred_boxes": rows(100, FRACTIONS)},
                        sees=sees)
             self.write("m.yaml", "")
-            self.follow("detector: " + family, code=0)
+            self.follow("detector: " + family)
             self.finds(UNNAMED)
 
     def test_embedding_is_no_class(self):
         self.model(np.ones((1, 128)), sees=IMAGENET)
+        self.write("m.yaml", "preprocessing: imagenet")
         self.assertEqual(len(self.result()["top"]), 5)
         tasks = re.findall("'(task: \\w+)'", self.errors().partition("may be an embedding")[2])
         self.assertEqual(len(tasks), 2)
         for task, keys in zip(tasks, (["outputs", "embedding"], ["outputs", "top"])):
-            self.write("m.yaml", task)
+            self.write("m.yaml", task + "\npreprocessing: imagenet")
             self.assertEqual(list(self.result()), keys)
             self.assertNotIn("embedding", self.errors())
 
@@ -419,8 +418,7 @@ class Guesses(Base):
     def test_nms_wants_0_to_255(self):
         self.with_nms("batchno_classid_score_x1y1x2y2", [0, 2, 0.75] + CORNERS, sees=BYTES_BGR)
         self.write("m.yaml", "score: 0.5")
-        self.finds()
-        self.says("a guess: detector, resize, channels, scale, mean, deviation", code=0)
+        self.says("preprocessing is unknown")
         self.write("m.yaml", "detector: finished\nresize: letterbox\nplace: corner\n"
                              "channels: bgr\nscale: 1\nmean: 0\ndeviation: 1")
         self.finds(IN_CORNER)
@@ -434,10 +432,11 @@ class Guesses(Base):
         self.model({name: logit(grid) for name, grid in anchor_grids((62, 45)).items()})
         self.set_slack(1000)  # Deployment runs an image of noise.
         self.write("m.yaml", "detector: yolov5_grids\nchannels: rgb\nmean: 0")
-        notice = "a guess: anchors, resize, scale, deviation"
+        notice = "a guess: anchors. Set them"
         text = self.hyps.call("inspect", "m.onnx")[0]
         self.assertIn(notice, text)
-        self.assertRegex(text, r"\nresize +letterbox +yolov5_grids defaults \(a guess\)\n")
+        self.assertRegex(text, r"\nresize +letterbox +yolov5_grids defaults\n")
+        self.assertRegex(text, r"\nanchors .* +yolov5_grids defaults \(a guess\)\n")
         self.assertRegex(text, r"\nchannels +rgb +m.yaml\n")
         with self.hyps.cluster():
             self.assertIn(notice, self.hyps.call("deploy", "m.onnx", "--name", "grids")[1])
@@ -463,10 +462,9 @@ class SettingsFiles(Base):
             cwd=self.home, capture_output=True, text=True, check=True)
 
     def test_key_given_twice(self):
-        self.write("m.yaml", "score: 0.5\nmean: 9\nscore: 0.8\nmean: [0, 0, 0]")
-        self.finds(UNNAMED)
-        self.says("score is set 2 times, and the first value is used, 0.5;", code=0)
-        self.says("mean is set 2 times, and the last value is used, [0, 0, 0];", code=0)
+        for key in "score", "mean":
+            self.write("m.yaml", f"{key}: 0.5\niou: 0.5\n{key}: 0.8")
+            self.says(f"line 3: {key} is set twice")
         done = self.hub_config("broker_port: 1\nbroker_port: 2\n"
                                "broker_password: a\nbroker_password: hidden")
         self.assertIn("\nbroker_port: 2\n", done.stdout)
@@ -498,8 +496,7 @@ class SettingsFiles(Base):
         self.write("m.yml", "score: 0.8")
         self.finds()
         self.write("m.yaml", "score: 0.7")
-        self.finds(UNNAMED)
-        self.says("m.yml is ignored", code=0)
+        self.says("both m.yaml and m.yml exist")
 
     def test_labels_as_dictionary(self):
         for text in ("{0: 'person',\n 1: \"it's\",\n 2: 'Straße'}", '{"0": "a", "2": "Straße"}',

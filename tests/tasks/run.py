@@ -12,7 +12,7 @@ from onnx import helper
 from PIL import Image
 
 from generated import (CENTRED, COLOUR, CORNERS, FOUND, FRACTIONS, IMAGENET, LETTERBOXED, NAMES,
-                       SCORES, STRETCHED, UNNAMED, ModelTest, columns, rows)
+                       SCORES, STRETCHED, UNNAMED, ModelTest, columns, rename_input, rows)
 
 
 def jpeg_of(image):
@@ -50,7 +50,10 @@ class Tasks(ModelTest):
         for key in ("names", "imgsz", "kpt_shape", "task", "end2end"):
             for value in ("__import__('os')", "{2000000000: 'a'}", "[" * 9999, "'\\", "&a [*a]"):
                 self.model(columns(84, CENTRED + SCORES), **{key: value})
-                self.says(f"'{key}' in the model's metadata is not understood", code=0)
+                self.says(f"'{key}' in the model's metadata is not understood")
+            self.write("m.yaml", "detector: yolov8")
+            self.assertEqual(len(self.result()["detections"]), 1)
+            self.write("m.yaml", "")
 
     def test_numbered_labels(self):
         self.model(columns(84, CENTRED + SCORES), task="detect")
@@ -76,13 +79,14 @@ class Tasks(ModelTest):
 
     def test_embed(self):
         self.model(np.array([[3, 0, -4]]), sees=IMAGENET)
-        self.write("m.yaml", "task: embed")
+        self.write("m.yaml", "task: embed\npreprocessing: imagenet")
         self.assertEqual(self.result()["embedding"], [0.6, 0, -0.8])
         self.assertEqual(self.hyps.call("run", "m.onnx", "--input", "in.png")[0].strip(),
                          "embedding of 3 values: 0.6 0.0 -0.8")
 
     def test_text(self):
         self.model(np.eye(4)[None, [1, 1, 0, 1, 3, 2]], sees=(COLOUR[::-1] + 128) / 255 - 1)
+        self.edit(rename_input)
         self.write("m.yaml", "task: text")
         self.says("0 characters for 4 classes")
         self.write("m.labels.txt", "0\nß\n")
@@ -118,9 +122,10 @@ class Tasks(ModelTest):
 
     def test_seven_score_then_class(self):
         self.model(rows(1, [0] + CORNERS + [0.75, 2])[0])
-        self.write("m.yaml", "detector: finished")
+        self.write("m.yaml", "detector: finished\npreprocessing: 0-to-1")
         self.says("columns: [batch, box, score, class]")
-        self.write("m.yaml", "detector: finished\ncolumns: [batch, box, score, class]")
+        self.write("m.yaml", "detector: finished\npreprocessing: 0-to-1\n"
+                             "columns: [batch, box, score, class]")
         self.finds(UNNAMED)
 
     def test_decoded_rows(self):
@@ -145,6 +150,7 @@ class Tasks(ModelTest):
 
     def test_table_is_no_classes(self):
         self.model(np.ones((36, 16)))
+        self.write("m.yaml", "preprocessing: imagenet")
         self.gives_tensors("only tensors")
 
     def test_built_in_nms(self):
@@ -160,6 +166,7 @@ class Tasks(ModelTest):
         self.model(final, task="detect", names=["two", "classes"])
         self.gives_tensors("set 'detector'")
         self.model(final)
+        self.write("m.yaml", "preprocessing: 0-to-1")
         self.says("unit: fractions")
 
     def test_logits_and_boxes(self):
@@ -168,6 +175,7 @@ class Tasks(ModelTest):
         self.model(outputs(300, [-30, -30, math.log(3)], -30), sees=STRETCHED)
         self.finds(UNNAMED)
         self.model(outputs(100, [-30, -30, 1 + math.log(3), 1], [0, 0, 0, 9]), sees=IMAGENET)
+        self.write("m.yaml", "preprocessing: imagenet")
         self.gives_tensors("detector: detr")
         self.write("m.yaml", "detector: detr")
         self.finds(UNNAMED)
@@ -184,6 +192,7 @@ class Tasks(ModelTest):
         scores = np.zeros((1, 3, 64, 64))
         scores[0, 2, 16:] = 1
         self.model(scores, sees=IMAGENET)
+        self.write("m.yaml", "preprocessing: imagenet")
         self.gives_tensors("task: semantic")
         self.write("m.labels.txt", "sky\ncar\nroad")
         frame = {"box": [0, 0, 128, 64], "width": 64, "height": 64}
@@ -191,7 +200,7 @@ class Tasks(ModelTest):
             {"label": "road", "id": 2, "area": 0.75, "mask": {**frame, "runs": [1024, 3072]}},
             {"label": "sky", "id": 0, "area": 0.25, "mask": {**frame, "runs": [0, 1024, 3072]}}]
         self.assertEqual(self.result()["segments"], wanted)
-        self.write("m.yaml", "task: semantic")
+        self.write("m.yaml", "task: semantic\npreprocessing: imagenet")
         self.model(scores.transpose(0, 2, 3, 1), sees=IMAGENET)
         self.assertEqual(self.result()["segments"], wanted)
         self.model(np.random.default_rng(1).random((1, 3, 512, 512)), sees=IMAGENET)
@@ -230,7 +239,7 @@ class Tasks(ModelTest):
             self.assertEqual(self.result("in.txt")["detections"], [UNNAMED])
 
     def test_webcam_padding(self):
-        self.model([SCORES])
+        self.model([SCORES], task="classify")
         paddings = [bytes(1 + i % 3) for i in range(200)]
         drawn = []
         for each in ([b""] * 200, paddings):

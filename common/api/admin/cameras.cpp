@@ -47,9 +47,9 @@ Status check_labels(client::Client& client, const std::string& name, const track
       return labels.error().about("--recheck");
     }
   }
-  if (rules.only.empty() && rules.applies_to.empty() && notified.empty()) return {};
   const auto model = catalog.available(name);
   if (!model) return {};
+  HYPS_CHECK(check_accepts_images(**model));
   HYPS_CHECK(tracking::check_only({.only = notified}, (*model)->labels, "--webhook-labels"));
   return tracking::check_only(rules, (*model)->labels);
 }

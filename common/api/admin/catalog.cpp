@@ -61,6 +61,7 @@ Result<DeployedModel> read_model(client::Client& client, const reply::ModelDetai
   model.letterboxes = !model.has_regions && !reply.fast &&
                       setting_in(yaml, "resize") == "letterbox" &&
                       setting_in(yaml, "layout") == "nchw";
+  model.refuses_images = setting_in(yaml, "preprocessing") == "unknown";
   model.task = setting_in(yaml, "task");
   if (const std::string shape = setting_in(yaml, "keypoints"); !shape.empty()) {
     parse_json(shape).get_to(model.keypoints);

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/result.hpp"
 #include "common/model/cnn/graph.hpp"
 
 namespace hyps {
@@ -20,6 +21,13 @@ struct DeployedModel {
   bool has_regions = false;     // It has windows or second models, and no `inputs` or `outputs`.
   std::string deployment = {};  // It changes with the model's files, windows and second models.
   std::vector<std::string> classes = {};  // If there are any, it reports only these.
+  bool refuses_images = false;            // Its preprocessing is unknown.
 };
+
+inline Status check_accepts_images(const DeployedModel& model) {
+  if (!model.refuses_images) return {};
+  return invalid("the preprocessing of " + model.name +
+                 " is unknown, so it refuses images; deploy it again with --preprocess");
+}
 
 }  // namespace hyps

@@ -20,6 +20,7 @@ Result<tracking::SharedLabels> labels_for_recheck(const DeployedModel& small,
   if (small.layout.empty()) {
     return invalid(small.name + " is not a detector, so it has no objects to recheck");
   }
+  HYPS_CHECK(check_accepts_images(large));
   std::vector<std::string> reported;
   for (const int id : answer::ids_of(large.classes, large.labels)) {
     if (id < std::ssize(large.labels))

@@ -14,6 +14,7 @@
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/partition/regions.hpp"
 #include "common/vision/answer/labels.hpp"
+#include "common/vision/image/kinds.hpp"
 #include "common/vision/regions/table.hpp"
 #include "common/vision/types/groups.hpp"
 
@@ -41,6 +42,7 @@ std::vector<std::string> path_of(const regions::Crops& crops) {
 Status check_takes_images(const Stage& stage) {
   const auto& inputs = stage.graph.inputs;
   HYPS_TRY(const image::Preprocess settings, preprocess_of(stage.graph, stage.extras));
+  if (!settings.is_known) return image::unknown_preprocessing();
   if (inputs.size() == 1 && inputs[0].shape.size() == 4 &&
       settings.resize != image::Preprocess::Resize::none) {
     return {};

@@ -16,6 +16,7 @@ struct Pixels {
   bool bgr = false;
   bool in_corner = false;
   std::uint8_t pad = 114;
+  image::Preprocess::Filter filter = image::Preprocess::Filter::opencv;
 };
 
 struct Preset {
@@ -36,7 +37,8 @@ const std::vector<Preset>& presets() {
   using enum Release;
   const std::vector with_objectness{box, objectness, scores};
   constexpr Pixels kStretched{Fit::stretch};
-  constexpr Pixels kImageNet{Fit::stretch, Range::imagenet};
+  constexpr auto kPillow = image::Preprocess::Filter::bilinear;
+  constexpr Pixels kImageNet{.resize = Fit::stretch, .range = Range::imagenet, .filter = kPillow};
   constexpr Pixels kImageNetBgr{Fit::stretch, Range::imagenet, true};
   constexpr Pixels kBytesInCorner{Fit::letterbox, Range::zero_to_255, true, true};
   const auto grids = [&](BoxCoding coding, Activation activation) {
@@ -56,7 +58,7 @@ const std::vector<Preset>& presets() {
     {finished, "finished", v0_2, select_finished,
      {.columns = {box, score, class_id}, .box = corners}},
     {rtdetr, "rtdetr", v0_3, select_rtdetr,
-     {.activation = Activation::sigmoid, .per_box = PerBox::all}, {}, true, 1},
+     {.activation = Activation::sigmoid, .per_box = PerBox::all}, {.filter = kPillow}, true, 1},
     {detr, "detr", v0_3, select_queries,
      {.activation = Activation::softmax, .background = Background::last}, kImageNet, true, 1},
     {yunet, "yunet", v0_3, select_yunet,
@@ -273,6 +275,7 @@ image::Preprocess usual_preprocess(const Detector& detector, const image::Prepro
   usual.resize = detector.fractions && !pixels.in_corner ? Fit::stretch : pixels.resize;
   usual.bgr = pixels.bgr && !usual.gray;
   usual.pad = {pixels.pad};
+  usual.filter = pixels.filter;
   usual.in_corner = pixels.in_corner;
   if (pixels.in_corner) usual.rounding = image::Preprocess::Rounding::down;
   if (pixels.range == Range::caffe && !usual.gray) {

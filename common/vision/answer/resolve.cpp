@@ -12,7 +12,6 @@
 #include "common/vision/answer/layout_keys.hpp"
 #include "common/vision/answer/masks.hpp"
 #include "common/vision/answer/stated_keys.hpp"
-#include "common/vision/image/yaml.hpp"
 
 namespace hyps::answer {
 namespace {
@@ -122,61 +121,44 @@ std::string keys_for_other_outputs(Detector detector, const std::vector<cnn::Val
              : "";
 }
 
-// If the family finds no outputs of its own, it reads the first, unless the others may matter.
-Status fall_back_to_first_output(const std::vector<cnn::Value>& outputs, Detector& detector,
-                                 Resolved& out) {
+// If the family finds no outputs of its own, the user must choose them.
+Status check_selection(const std::vector<cnn::Value>& outputs, const Detector& detector,
+                       bool is_inferred) {
   if (!detector.layout.outputs.empty() || !selection_of(detector, outputs).empty() ||
       !classes_of(detector, {outputs[0]}).ok()) {
     return {};
   }
   const Layout first{.outputs = {{outputs[0].name}}};
   if (const std::string keys = keys_for_other_outputs(detector, outputs); !keys.empty()) {
-    if (out.inferred) return {};  // The guess is dropped, because it does not fit the outputs.
+    if (is_inferred) return {};  // The guess is dropped, because it does not fit the outputs.
     return invalid(fmt::format(
         "detector '{}' does not know which of the {} outputs to read; set {}, or {} to read only "
         "the first. {}",
         to_string(detector.family), outputs.size(), keys, quoted_key(first), kSearchAdvice));
   }
-  detector.layout.outputs = first.outputs;
-  out.warnings.push_back(
-      fmt::format("only the first of the {} outputs is read; set {} if that is right, and "
-                  "otherwise name the right ones",
-                  outputs.size(), quoted_key(first)));
-  return {};
-}
-
-// Release 0.3.0 applied `columns` and tasks only to one output of rows. Naming any other outputs
-// marks the layout as new, so that its workers ask for an upgrade.
-void name_unusual_outputs(const std::vector<cnn::Value>& outputs, Detector& detector) {
-  const Selection selection = selection_of(detector, outputs);
-  if (detector.family != Family::finished || selection.empty() ||
-      (detector.layout.columns.empty() && detector.task == Task::detect)) {
-    return;
-  }
-  const cnn::Shape& shape = outputs[selection[0][0]].shape;
-  const bool has_rows = shape.size() == 2 || (shape.size() == 3 && shape[0] == 1);
-  if (selection[0].size() > 1 || !has_rows) detector.layout.outputs = names_of(selection, outputs);
+  return invalid(fmt::format(
+      "detector '{}' fits only the first of the {} outputs; set {} to ignore the others, or else "
+      "name the right ones",
+      to_string(detector.family), outputs.size(), quoted_key(first)));
 }
 
 // States the choices that follow from the graph, since the worker that decodes has only outputs.
 Status adapt_to_graph(const cnn::Graph& graph, const StatedKeys& stated, Detector& detector,
-                      Resolved& out) {
-  HYPS_CHECK(fall_back_to_first_output(graph.outputs, detector, out));
-  name_unusual_outputs(graph.outputs, detector);
+                      bool is_inferred) {
+  HYPS_CHECK(check_selection(graph.outputs, detector, is_inferred));
   Layout& layout = detector.layout;
   const Layout complete = layout_of(detector, graph.outputs);
   // Some families obey `box` only together with `columns`. Release 0.3.0 showed "centre" for all,
   // so users' files may have it without meaning it.
   if (stated.names.contains("box") && layout.box != complete.box) {
     if (layout.box == BoxCoding::centre) {
-      out.warnings.push_back(
-          fmt::format("'box: centre' is ignored, because detector '{}' uses {}; remove it, or add "
-                      "{} if the model gives centres and sizes",
-                      to_string(detector.family), to_string(complete.box),
-                      quoted_key({.columns = complete.columns})));
-    } else {
-      layout.columns = complete.columns;
+      return invalid(fmt::format(
+          "'box: centre' has no effect, because detector '{}' uses {}; remove it, or add "
+          "{} if the model gives centres and sizes. {}",
+          to_string(detector.family), to_string(complete.box),
+          quoted_key({.columns = complete.columns}), kSearchAdvice));
     }
+    layout.columns = complete.columns;
   }
   const bool has_rows = complete.axes < Axes::grid;
   if ((has_rows && complete.box != BoxCoding::anchors_squared) ||
@@ -198,16 +180,7 @@ std::vector<std::string> guessed_keys(const cnn::Graph& graph, const Metadata& m
     if (!metadata.task) keys.emplace_back("detector");
     if (uses_anchors(layout_of(*detector, graph.outputs).box)) keys.emplace_back("anchors");
   }
-  if (takes_an_image(graph) && !metadata.task) {
-    keys.emplace_back("resize");
-    if (!resolved.defaults.gray) keys.emplace_back("channels");
-    if (graph.inputs[0].type == cnn::DType::f32)
-      keys.insert(keys.end(), {"scale", "mean", "deviation"});
-  }
-  std::erase_if(keys, [&](const std::string& key) {
-    return stated.names.contains(key) ||
-           (stated.names.contains("keras") && std::ranges::count(image::kKerasKeys, key) > 0);
-  });
+  std::erase_if(keys, [&](const std::string& key) { return stated.names.contains(key); });
   return keys;
 }
 
@@ -246,49 +219,6 @@ std::string settling_keys(const std::vector<cnn::Value>& outputs) {
          "have more values, or 'task: embed' for a sequence of tokens";
 }
 
-void choose_defaults(const cnn::Graph& graph, const Metadata& metadata, Resolved& out) {
-  using Resize = image::Preprocess::Resize;
-  image::Preprocess& defaults = out.defaults;
-  defaults = image::usual_preprocess(graph.inputs);
-  out.family = "ImageNet";
-  if (out.reader.detector) {
-    defaults = usual_preprocess(*out.reader.detector, defaults);
-    if (metadata.is_detr || metadata.takes_image_size) defaults.resize = Resize::stretch;
-    out.family = to_string(out.reader.detector->family);
-  } else if (metadata.task) {
-    defaults = usual_preprocess(Detector(), defaults);
-    if (metadata.is_detr) defaults.resize = Resize::stretch;
-    if (metadata.task == Task::classify) {
-      defaults.resize = Resize::shorter_side;
-      defaults.center_crop = true;
-      defaults.rounding = image::Preprocess::Rounding::torchvision;
-    }
-    out.family = "Ultralytics";
-  } else if (out.reader.task == Task::semantic) {
-    defaults.resize = Resize::stretch;
-    defaults.size = 0;
-    out.family = "semantic segmentation";
-  } else if (out.reader.task == Task::embed) {
-    defaults.resize = Resize::stretch;
-    defaults.size = 0;
-    out.family = "embedding";
-  } else if (out.reader.task == Task::text) {
-    defaults.resize = Resize::letterbox;
-    defaults.in_corner = true;
-    defaults.pad = {128};
-    defaults.bgr = !defaults.gray;
-    defaults.mean = defaults.deviation = {0.5F};
-    out.family = "PaddleOCR";
-  }
-  const cnn::DType type = takes_an_image(graph) ? graph.inputs[0].type : cnn::DType::f32;
-  if (type == cnn::DType::u8 || type == cnn::DType::i32) {
-    defaults.scale = 1;
-    defaults.mean = {0};
-    defaults.deviation = {1};
-    out.family = fmt::format("{} {}", cnn::to_string(type), out.family);
-  }
-}
-
 // A text model's characters are checked later, when its labels are known.
 Status check_outputs(Task task, Pooling pooling, const std::vector<cnn::Value>& outputs) {
   if (task != Task::text) return check({{}, {}, task, pooling}, outputs);
@@ -320,9 +250,8 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
                           {infer_detector(task, graph, metadata), task, metadata.keypoints}));
   HYPS_TRY(const StatedKeys keys, stated_keys(yaml));
   Resolved out;
-  out.warnings = keys.warnings;
   out.inferred = !stated && !said.names_family;
-  if (said.detector) HYPS_CHECK(adapt_to_graph(graph, keys, *said.detector, out));
+  if (said.detector) HYPS_CHECK(adapt_to_graph(graph, keys, *said.detector, out.inferred));
   if (out.inferred && said.detector && !agrees(*said.detector, graph, metadata))
     said.detector.reset();
   if (said.detector) {
@@ -335,7 +264,6 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
     const Status fits = check_outputs(chosen, said.pooling, graph.outputs);
     if (!fits && stated) return fits.error();
     if (!fits) chosen = Task::tensors;
-    // Older releases refuse the key `task`, so it is set only where it makes a difference.
     if (chosen != task_of({}, graph.outputs)) out.reader.task = chosen;
     if (chosen == Task::classify) {
       const bool has_logits = graph.outputs[0].shape[1] > 1 && ends_in_logits(graph);
@@ -361,7 +289,8 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
   if (said.probability.value_or(Probability::none) != out.reader.probability &&
       keys.names.contains("probability"))
     return invalid("the key probability needs a classifier");
-  choose_defaults(graph, metadata, out);
+  HYPS_TRY(static_cast<Preprocessing&>(out),
+           choose_preprocessing(graph, metadata, out.reader, keys));
   out.guessed = guessed_keys(graph, metadata, out, keys);
   return out;
 }

@@ -1,21 +1,19 @@
 // Layers a model's settings: the defaults of its family, then its metadata, then its YAML file.
 #pragma once
 
-#include <map>
 #include <string>
 #include <vector>
 
 #include "common/vision/answer/answer.hpp"
 #include "common/vision/answer/metadata.hpp"
+#include "common/vision/answer/preprocessing.hpp"
 
 namespace hyps::answer {
 
-struct Resolved {
-  Reader reader;               // Without labels.
-  image::Preprocess defaults;  // The YAML's preprocessing keys apply on top of these.
-  std::string family;          // The name of those defaults.
-  bool inferred = false;       // The YAML sets neither `task` nor `detector`.
-  // The keys whose values neither the YAML, the metadata nor the input determines.
+struct Resolved : Preprocessing {
+  Reader reader;          // Without labels.
+  bool inferred = false;  // The YAML sets neither `task` nor `detector`.
+  // Those of `detector` and `anchors` that neither the YAML nor the metadata determines.
   std::vector<std::string> guessed;
   std::vector<std::string> warnings;  // Each names the keys that would settle it.
 };

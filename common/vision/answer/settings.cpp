@@ -114,7 +114,7 @@ Status read_family(const YAML::Node& node, const std::vector<cnn::Value>& output
 Status check_no_detector_keys(const YAML::Node& root) {
   for (const std::string key : image::kAnswerKeys) {
     if (key == "task" || key == "input" || key == "windows" || key == "pooling" ||
-        key == "probability")
+        key == "probability" || key == "keras")
       continue;
     if (const auto node = root[key]; node.IsDefined()) {
       return invalid(

@@ -1,28 +1,46 @@
 #include "common/vision/answer/stated_keys.hpp"
 
-#include <algorithm>
-#include <map>
+#include <fmt/format.h>
 
+#include <vector>
+
+#include "common/vision/image/kinds.hpp"
 #include "common/vision/image/yaml.hpp"
 
 namespace hyps::answer {
+namespace {
+
+Result<std::string> stated_kind(const YAML::Node& root) {
+  const YAML::Node kind = root["preprocessing"];
+  const YAML::Node keras = root["keras"];
+  if (keras.IsDefined()) {
+    if (kind.IsDefined()) return invalid("both keras and preprocessing name a kind; remove one");
+    HYPS_TRY(const std::string mode, image::choice("keras", keras, {"caffe", "tf", "torch"}));
+    return "keras-" + mode;
+  }
+  if (!kind.IsDefined()) return std::string();
+  std::vector<std::string> names = image::preprocess_kind_names();
+  names.emplace_back("unknown");
+  return image::choice("preprocessing", kind, names);
+}
+
+}  // namespace
 
 Result<StatedKeys> stated_keys(const std::string& yaml) {
-  return image::parse_yaml(yaml, [](const YAML::Node& root) -> Result<StatedKeys> {
-    std::map<std::string, std::vector<YAML::Node>> values;
-    for (const auto& entry : root) values[entry.first.Scalar()].push_back(entry.second);
-    StatedKeys keys;
-    for (const auto& [key, all] : values) {
-      keys.names.insert(key);
-      if (all.size() == 1) continue;
-      // Keys of this library are looked up, and those of the preprocessing are applied in order.
-      const bool first_wins = std::ranges::count(image::kAnswerKeys, key) > 0;
-      YAML::Emitter used;
-      used << YAML::Flow << (first_wins ? all.front() : all.back());
-      keys.warnings.push_back(
-          fmt::format("{} is set {} times, and the {} value is used, {}; remove the others", key,
-                      all.size(), first_wins ? "first" : "last", used.c_str()));
+  return image::parse_yaml(yaml, [&yaml](const YAML::Node& root) -> Result<StatedKeys> {
+    const std::vector<YAML::Node> documents = YAML::LoadAll(yaml);
+    for (std::size_t i = 1; i < documents.size(); ++i) {
+      if (documents[i].IsNull()) continue;
+      return invalid(fmt::format("preprocess line {}: a second document begins; remove its '---'",
+                                 documents[i].Mark().line + 1));
     }
+    StatedKeys keys;
+    for (const auto& entry : root) {
+      if (keys.names.insert(entry.first.Scalar()).second) continue;
+      return invalid(fmt::format("preprocess line {}: {} is set twice; remove one",
+                                 entry.first.Mark().line + 1, entry.first.Scalar()));
+    }
+    HYPS_TRY(keys.kind, stated_kind(root));
     return keys;
   });
 }

@@ -3,7 +3,6 @@
 
 #include <set>
 #include <string>
-#include <vector>
 
 #include "common/base/result.hpp"
 
@@ -11,9 +10,10 @@ namespace hyps::answer {
 
 struct StatedKeys {
   std::set<std::string> names;
-  std::vector<std::string> warnings;  // One for each repeated key, with the value that is used.
+  std::string kind;  // What the key `preprocessing` or `keras` names; empty without them.
 };
 
+// Errors: invalid, also for a repeated key and for keys in a second document.
 Result<StatedKeys> stated_keys(const std::string& yaml);
 
 }  // namespace hyps::answer

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "common/vision/image/kinds.hpp"
+
 namespace hyps::image {
 namespace {
 
@@ -78,6 +80,7 @@ Side side_of(std::int64_t source, std::int64_t resized, std::int64_t target,
 }  // namespace
 
 Result<Target> target_of(const cnn::Value& input, const Preprocess& settings) {
+  if (!settings.is_known) return unknown_preprocessing();
   const cnn::Shape& shape = input.shape;
   const bool takes_integers = input.type == cnn::DType::u8 || input.type == cnn::DType::i32;
   if (shape.size() != 4 || shape[0] != 1 || (input.type != cnn::DType::f32 && !takes_integers)) {

@@ -8,6 +8,7 @@
 
 #include "common/base/enum_names.hpp"
 #include "common/vision/image/image.hpp"
+#include "common/vision/image/kinds.hpp"
 #include "common/vision/image/yaml.hpp"
 
 namespace hyps::image {
@@ -94,19 +95,12 @@ Status read_rounding(const std::string& key, const YAML::Node& node, Preprocess&
   return {};
 }
 
-// These are the modes of Keras's preprocess_input. Its load_img stretches an image to the input.
-Status read_keras(const YAML::Node& node, Preprocess& out) {
-  HYPS_TRY(const std::string mode, choice("keras", node, {"caffe", "tf", "torch"}));
-  const Preprocess torch;
-  out.resize = Preprocess::Resize::stretch;
-  out.size = 0;
-  out.gray = false;
-  out.bgr = mode == "caffe";
-  out.scale = mode == "torch" ? torch.scale : 1;
-  out.mean = mode == "torch" ? torch.mean
-             : mode == "tf"  ? std::vector{127.5F}
-                             : std::vector{103.939F, 116.779F, 123.68F};
-  out.deviation = mode == "torch" ? torch.deviation : std::vector{mode == "tf" ? 127.5F : 1.0F};
+// Kinds are defaults, which common/vision/answer applies before these keys.
+Status read_preprocessing(const std::string& key, const YAML::Node& node, Preprocess& out) {
+  std::vector<std::string> names = preprocess_kind_names();
+  names.emplace_back("unknown");
+  HYPS_TRY(const std::string word, choice(key, node, names));
+  out.is_known = word != "unknown";
   return {};
 }
 
@@ -126,8 +120,6 @@ struct Key {
 
 Status read_entry(const YAML::Node& name, const YAML::Node& value, Preprocess& out) {
   static const Key keys[] = {
-      {"keras",
-       [](auto&&...) { return Status(); }},  // It is read before the keys that override it.
       {"resize", read_resize},
       {"size", integer_reader(&Preprocess::size, 0, kMaxSize)},
       {"max_size", integer_reader(&Preprocess::max_size, 0, kMaxSize)},
@@ -144,7 +136,7 @@ Status read_entry(const YAML::Node& name, const YAML::Node& value, Preprocess& o
       {"orientation", flag_reader(&Preprocess::upright, {"exif", "ignore"}, "exif")},
       {"rounding", read_rounding},
       {"jpeg", flag_reader(&Preprocess::scales_jpeg, {"full", "scaled"}, "scaled")},
-      {"preprocessing", flag_reader(&Preprocess::is_known, {"stated", "unknown"}, "stated")},
+      {"preprocessing", read_preprocessing},
   };
   const std::string key = name.IsScalar() ? name.Scalar() : "";
   std::vector<std::string> known;
@@ -169,9 +161,6 @@ void take_usual_means(Preprocess& settings) {
 Result<Preprocess> read_all(const YAML::Node& root, const Preprocess& usual) {
   Preprocess out = usual;
   if (root.IsNull()) return out;
-  if (const YAML::Node keras = root["keras"]; keras.IsDefined()) {
-    HYPS_CHECK(read_keras(keras, out));
-  }
   if (const YAML::Node channels = root["channels"]; channels.IsDefined()) {
     HYPS_CHECK(read_channels("channels", channels, out));
     if (out.gray != usual.gray) take_usual_means(out);
@@ -220,7 +209,6 @@ std::string to_yaml(const Preprocess& settings) {
                        : settings.resize == Preprocess::Resize::none    ? "none"
                        : settings.resize == Preprocess::Resize::stretch ? "stretch"
                                                                         : "shorter_side";
-  // Only what is meant: workers of an older release refuse keys that they do not know.
   const std::string padding =
       pads ? fmt::format("pad: [{}]\nplace: {}\n", fmt::join(settings.pad, ", "),
                          settings.in_corner ? "corner" : "middle")

@@ -42,9 +42,8 @@ inline constexpr std::array kAnswerKeys{"windows",
                                         "priors",
                                         "per_cell",
                                         "pooling",
-                                        "probability"};
-// The key `keras` sets these.
-inline constexpr std::array kKerasKeys{"resize", "size", "channels", "scale", "mean", "deviation"};
+                                        "probability",
+                                        "keras"};
 
 Error wrong(const std::string& key, const YAML::Node& value, const std::string& expected);
 

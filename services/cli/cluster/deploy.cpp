@@ -215,6 +215,7 @@ struct Prepared {
 Result<Prepared> prepare(const Cli& cli, DeployOptions options, const ScratchFolder& scratch) {
   HYPS_TRY(const auto replication, planning::wanted_replication(options.spec));
   HYPS_TRY(options.files, files_of_model(options.files));
+  options.files.is_fast = options.fast.is_on;
   HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
   HYPS_TRY(const std::string name, check_options(options, model));
   const std::string& precision = options.files.precision;
@@ -279,7 +280,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   const std::string& name = deployment.name;
   const std::string& precision = options.files.precision;
   const auto& inputs = model.graph.inputs;
-  if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
+  if (inputs.size() == 1 && inputs[0].shape.size() == 4) print_notices(model);
   warn_of_missing_labels(model);
   fmt::print(stderr, "{}", replacement_notice(*client, name, options));
   if (precision == "fp16" && !options.no_test) HYPS_CHECK(compare_fp16_on_cluster(*client, model));
@@ -300,11 +301,11 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   HYPS_TRY(const auto ready, wait_until_ready(*client, name, options.timeout_s,
                                               cnn::cost_of(model.graph).weight_bytes));
   constexpr std::int64_t kUnsplitPartitions = 3;  // They are ingest, the network and report.
-  fmt::print("{} is ready: {}; publish images to hyps/{}/input\n", name,
+  fmt::print("{} is ready: {}; publish {} to hyps/{}/input\n", name,
              ready.partitions == kUnsplitPartitions
                  ? "it is not split"
                  : fmt::format("{} partitions", ready.partitions),
-             name);
+             model.preprocess.is_known ? "images" : "tensors", name);
   (void)std::fflush(stdout);
   print_advice(*client);
   if (options.fast.is_on) {

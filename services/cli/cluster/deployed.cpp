@@ -2,6 +2,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
+#include "common/vision/image/kinds.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -21,7 +22,9 @@ SettingTexts settings_with(DeployOptions options, const auto& change_file) {
   for (const Setting& row : settings_of(options)) {
     if (row.texts() == defaults.at(row.key)) continue;
     for (std::string& value : settings[row.key] = row.texts()) {
-      if (row.is(Setting::kPath)) value = with_file(value, change_file);
+      // A kind stays one beside a folder of its name.
+      const bool is_kind = row.key == "preprocess" && image::find_preprocess_kind(value) != nullptr;
+      if (row.is(Setting::kPath) && !is_kind) value = with_file(value, change_file);
       if (row.holds<bool>()) value = dump(row.json());  // Stored fingerprints cover this form.
     }
   }
@@ -76,11 +79,14 @@ std::string reading_of_0_1_0(Model model) {
       image::parse_preprocess(model.yaml, image::usual_preprocess(model.graph.inputs));
   if (stated && !model.reader.detector) {
     model.preprocess.rounding = stated->rounding;
+    if (model.family == "ImageNet") model.preprocess.size = stated->size;
     if (model.recognised || model.preprocess.resize != stated->resize) model.preprocess = *stated;
   }
   if (model.turns_unasked) model.preprocess.upright = false;
   model.preprocess.scales_jpeg = false;
-  return spec_of(model).reading;
+  std::string reading = spec_of(accepting_images(std::move(model))).reading;
+  const std::size_t filter = reading.find("filter: ");
+  return reading.erase(filter, reading.find('\n', filter) + 1 - filter);
 }
 
 // Compares those files that are on this machine, and that were uploaded unchanged.

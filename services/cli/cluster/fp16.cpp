@@ -46,7 +46,7 @@ Result<Model> model_for_comparison(Model model) {
 }
 
 Result<double> error_on(Client& client, const planning::Device& worker, const Model& original) {
-  HYPS_TRY(const Model model, model_for_comparison(original));
+  HYPS_TRY(const Model model, model_for_comparison(accepting_images(original)));
   const Blob image = noise_pictures(1).front();
   HYPS_TRY(const auto input,
            image::ingest(image, model.preprocess, model.graph.inputs, &onnx::parse_tensor));

@@ -40,7 +40,7 @@ Result<std::string> forecast_of_job(Client& client, const reply::JobDetails& job
     files.model = model_file;
     HYPS_TRY(Model model, load_model(files));
     if (keeps_int8_weights(model) && partition::digest_of(model.graph) != plan->model_digest) {
-      files.as_of_0_4_0 = true;
+      files.widens_int8 = true;
       HYPS_TRY(model, load_model(files));
     }
     if (partition::digest_of(model.graph) != plan->model_digest) {

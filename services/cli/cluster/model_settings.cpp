@@ -5,6 +5,7 @@
 
 #include "common/plan/partition/regions.hpp"
 #include "common/plan/partition/replication.hpp"
+#include "common/vision/image/kinds.hpp"
 
 namespace hyps::cli {
 
@@ -39,7 +40,8 @@ SettingTable settings_of(ModelFiles& files) {
   return {
       {"labels", &files.labels, "File with one class name per line [MODEL.labels.txt]", kPath},
       {"preprocess", &files.preprocess,
-       "YAML file with preprocessing settings [MODEL.yaml or MODEL.yml]", kPath}};
+       fmt::format("How images are prepared: {}, or a YAML file with the model's settings "
+                   "[MODEL.yaml or MODEL.yml]", fmt::join(image::preprocess_kind_names(), ", ")), kPath}};
 }
 
 SettingTable input_settings(ModelFiles& files, const std::string& what) {

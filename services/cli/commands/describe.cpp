@@ -10,11 +10,14 @@
 #include "common/plan/partition/regions.hpp"
 #include "common/plan/render/explain.hpp"
 #include "common/plan/render/plan_views.hpp"
+#include "common/vision/answer/outdated.hpp"
+#include "common/vision/image/image.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/job_beside_plan.hpp"
 #include "services/cli/models/cut_options.hpp"
+#include "services/cli/models/model_files.hpp"
 #include "services/cli/output/described.hpp"
 #include "services/cli/output/lists.hpp"
 #include "services/cli/output/output_files.hpp"
@@ -62,6 +65,13 @@ Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions
   if (!guesses.empty()) json["guesses"] = guesses;
   fmt::print("{}", cli.json() ? json.dump(2) + "\n" : page_of(model));
   if (!cli.json() && !guesses.empty()) fmt::print("\n{}\n", printable(guesses, "\n"));
+  if (const auto settings = image::parse_preprocess(spec.reading);
+      !cli.json() && settings && !settings->is_known)
+    fmt::print("\n{}\n", unknown_preprocessing_notice());
+  if (const std::string advice =
+          answer::redeployment_advice(options.name, spec.reading, spec.guesses, spec.fast);
+      !cli.json() && !advice.empty())
+    fmt::print("\n{}\n", advice);
   if (cli.json() || model.plan_json.empty()) return kOk;
   HYPS_TRY(auto plan, partition::plan_from_json(model.plan_json.dump()));
   if (spec.asks_all_replicas()) partition::ask_all_replicas(plan);

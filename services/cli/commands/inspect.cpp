@@ -12,7 +12,6 @@
 #include "common/model/onnx/metadata.hpp"
 #include "common/vision/answer/families.hpp"
 #include "common/vision/answer/layout_keys.hpp"
-#include "common/vision/image/yaml.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/commands/options.hpp"
 #include "services/cli/commands/try_photo.hpp"
@@ -42,8 +41,7 @@ std::string source_of_setting(const std::string& key, const Model& model) {
   if (key == "task" && model.inherited.contains("detector")) return kConfigFile;
   const YAML::Node stated = YAML::Load(model.yaml);  // load_model() has validated it.
   if (stated[key].IsDefined()) return model.yaml_name;
-  if (stated["keras"].IsDefined() && std::ranges::count(image::kKerasKeys, key) > 0)
-    return model.yaml_name;
+  if (model.kind_keys.contains(key)) return model.kind;
   if (key == "probability") return "last layer";
   const bool is_declared =
       model.metadata.task == answer::task_of(model.reader, model.graph.outputs);
@@ -63,7 +61,8 @@ InspectedSettings inspect_settings(const Model& model) {
           ? ""
           : fmt::format("probability: {}\n", answer::to_string(probability)),
       model.windows.empty() ? "" : "windows: " + model.windows + "\n",
-      answer::to_yaml(model.reader), image::to_yaml(model.preprocess));
+      answer::to_yaml(model.reader),
+      model.preprocess.is_known ? image::to_yaml(model.preprocess) : "");
   InspectedSettings settings;
   for (const std::string& line : split(yaml, '\n')) {
     const std::size_t colon = line.find(": ");
@@ -71,6 +70,12 @@ InspectedSettings inspect_settings(const Model& model) {
     const std::string key = line.substr(0, colon);
     settings[key] = {line.substr(colon + 2), source_of_setting(key, model),
                      std::ranges::count(model.guessed, key) > 0};
+  }
+  if (!model.preprocess.is_known) {
+    settings["preprocessing"] = {"unknown", ""};
+  } else if (!model.kind.empty()) {
+    settings["preprocessing"] = {
+        model.kind, model.inherited.contains("preprocessing") ? "--preprocess" : model.yaml_name};
   }
   if (const auto& detector = model.reader.detector) {
     // For the sake of earlier releases, the stored `box` is not always the one in use.
@@ -108,6 +113,7 @@ Result<Inspection> inspect_model(const ModelFiles& files) {
     found.warnings.emplace_back(
         "hyps stretches each image to the input, whereas Transformers keeps its proportions; "
         "choose a shape like your images' with --input");
+  if (!model.preprocess.is_known) found.warnings.push_back(unknown_preprocessing_notice());
   return found;
 }
 
@@ -150,7 +156,7 @@ void print_inspection(const Cli& cli, const Inspection& found) {
       "{}\nAll operators are supported.\nIn one partition, the model needs {} of memory, including "
       "{} of weights.\n",
       settings.text(), format_bytes(found.memory_bytes), format_bytes(found.weight_bytes));
-  for (const std::string& warning : found.warnings) fmt::print("{}\n", printable(warning));
+  for (const std::string& warning : found.warnings) fmt::print("{}\n", printable(warning, "\n"));
 }
 
 Result<int> run_inspect(const Cli& cli, const ModelFiles& files) {

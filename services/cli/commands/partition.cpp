@@ -42,7 +42,7 @@ Result<int> run(const PartitionOptions& options) {
   HYPS_TRY(const Model model, load_model(options.files, options.cut));
   warn_of_unused_windows(model);
   HYPS_CHECK(check_no_payload(model));
-  if (model.reader.detector) tell_assumed(model);
+  if (model.reader.detector || !model.preprocess.is_known) print_notices(model);
   HYPS_TRY(partition::Plan plan, plan_with(model, options.cut));
   const std::filesystem::path folder = options.folder;
   HYPS_CHECK(make_folder(folder));

@@ -117,7 +117,8 @@ constexpr int kLeaves = 24;
 
 // What workers outside the safe zone learn, if any may be given something.
 Status tell_guesses(const Model& model, const partition::Plan& plan) {
-  HYPS_TRY(const auto guesses, guesses_of(model, plan, exposure::leaves(kLeaves)));
+  HYPS_TRY(const auto guesses,
+           guesses_of(accepting_images(model), plan, exposure::leaves(kLeaves)));
   if (guesses.empty()) return {};
   Table table({"FEATURE MAP", "TAKEN BY", "OF A PICTURE, GUESSED"});
   for (const Guess& guess : guesses) {
@@ -175,8 +176,8 @@ Result<int> compare(const Cli& cli, const PlanOptions& options, const Model& mod
                  "--measure tries plans on the running cluster: give --cluster"};
   }
   const Blob sent = picture.size() == 0 ? noise_pictures(1).front() : picture;
-  HYPS_CHECK(
-      compare_plans(model, options.cut, cli.json(), options.measure ? client : nullptr, sent));
+  HYPS_CHECK(compare_plans(accepting_images(model), options.cut, cli.json(),
+                           options.measure ? client : nullptr, sent));
   return kOk;
 }
 

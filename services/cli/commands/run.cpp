@@ -132,6 +132,11 @@ Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engi
     return invalid(
         "a folder of partitions has a fixed precision; pass --precision to `hyps partition`");
   }
+  if (!options.files.preprocess.empty() || !options.files.labels.empty()) {
+    return invalid(
+        "a folder of partitions has fixed settings; pass --preprocess and --labels to `hyps "
+        "partition`");
+  }
   if (!options.pipeline.windows.empty() || !options.pipeline.then.empty()) {
     return invalid("--windows and --then need an ONNX file instead of a folder of partitions");
   }
@@ -265,6 +270,7 @@ void add_run(Cli& cli) {
   add_options(verb, settings_of(options->pipeline));
   options->files.as_sent = true;
   cli.when_given(verb, [&cli, options] {
+    options->files.is_fast = options->fast.is_on;
     if (!options->image.empty()) options->files.inputs.push_back(options->image);
     return run(cli, *options);
   });

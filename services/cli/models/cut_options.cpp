@@ -77,7 +77,7 @@ Result<Model> load_model(ModelFiles files, const CutOptions& cut) {
   if (cut.plan_file.empty() || !keeps_int8_weights(model)) return model;
   HYPS_TRY(const partition::Plan plan, plan_with(model, cut));
   if (plan.model_digest.high == partition::structure_digest_of(model.graph)) return model;
-  files.as_of_0_4_0 = true;
+  files.widens_int8 = true;
   return load_model(files);
 }
 

@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "common/vision/answer/labels.hpp"
+#include "common/vision/answer/preprocessing.hpp"
 #include "common/vision/answer/stated_keys.hpp"
 #include "common/vision/image/yaml.hpp"
 #include "common/vision/types/groups.hpp"
@@ -12,9 +15,13 @@
 namespace hyps::cli {
 namespace {
 
-// Prefers the labels file to the metadata. `labels_text` becomes one plain name per line, which
-// workers of every release read alike.
-void choose_labels(Model& model) {
+// A user who states these has decided what the outputs mean, whatever the other files say.
+bool states_outputs(const answer::StatedKeys& stated) {
+  return stated.names.contains("task") || stated.names.contains("detector");
+}
+
+// Prefers the labels file to the metadata. `labels_text` becomes one plain name per line.
+Status choose_labels(const answer::StatedKeys& stated, Model& model) {
   const auto fit = [&model](const std::vector<std::string>& names) {
     answer::Reader reader = model.reader;
     reader.labels = names;
@@ -36,16 +43,55 @@ void choose_labels(Model& model) {
   } else if (fit(model.metadata.names)) {
     names = model.metadata.names;
     model.labels_source = names.empty() ? "" : "metadata";
+  } else if (!states_outputs(stated)) {
+    return invalid(fmt::format(
+        "the names in the model's metadata do not fit its outputs; add a labels file, or set "
+        "'task' or 'detector' in {} to do without them",
+        model.yaml_name));
   } else {
-    model.warnings.emplace_back(
-        "the names in the metadata do not match the outputs and are ignored; add a labels file");
     model.labels_source.clear();
   }
   if (!names.empty()) model.labels_text = fmt::format("{}\n", fmt::join(names, "\n"));
   model.reader.labels = answer::parse_labels(model.labels_text);
+  return {};
 }
 
-Status read_reading(const std::string& yaml, Model& model) {
+Status check_metadata(const answer::StatedKeys& stated, const Model& model) {
+  for (const std::string& key : model.metadata.unreadable) {
+    if (states_outputs(stated) || (key == "names" && !model.labels_text.empty())) continue;
+    return invalid(fmt::format(
+        "'{}' in the model's metadata is not understood; set 'task' or 'detector' in {} to do "
+        "without it",
+        key, model.yaml_name));
+  }
+  return {};
+}
+
+// Refuses the user's keys if they ask for a resizing that the other settings rule out.
+Status check_resizing_keys(const answer::StatedKeys& stated, const Model& model) {
+  using Resize = image::Preprocess::Resize;
+  const image::Preprocess& settings = model.preprocess;
+  const auto states = [&](const char* key) {
+    return stated.names.contains(key) && !model.inherited.contains(key);
+  };
+  for (const char* key : {"pad", "place"}) {
+    if (states(key) && !states("resize") && settings.resize != Resize::letterbox)
+      return invalid(fmt::format("the key {} needs 'resize: letterbox'", key));
+  }
+  const int size = settings.size.value_or(0);
+  if (!states("size") || size == 0 || !answer::takes_one_image(model.graph)) return {};
+  if (settings.resize == Resize::none)
+    return invalid("the key size has no effect with 'resize: none'; remove one");
+  const cnn::Shape& shape = model.graph.inputs[0].shape;
+  if (settings.resize != Resize::letterbox || size == std::ranges::max(shape)) return {};
+  return invalid(fmt::format(
+      "'size: {}' has no effect, because a letterbox fills the input of {}; remove it, or set "
+      "'input' or another 'resize'",
+      size, cnn::to_string(shape)));
+}
+
+Status read_reading(const answer::StatedKeys& stated, Model& model) {
+  const std::string& yaml = model.yaml;
   HYPS_TRY(const answer::Resolved resolved,
            answer::resolve(model.graph, model.metadata, yaml,
                            answer::parse_labels(model.labels_text).size()));
@@ -55,10 +101,7 @@ Status read_reading(const std::string& yaml, Model& model) {
   }
   model.family = resolved.family;
   model.recognised = resolved.inferred && (model.reader.detector || model.reader.task);
-  for (const std::string& key : model.metadata.unreadable) {
-    model.warnings.push_back(
-        fmt::format("'{}' in the model's metadata is not understood and is ignored", key));
-  }
+  model.kind_keys = resolved.kind_keys;
   for (const std::string& warning : resolved.warnings) {
     model.warnings.push_back(model.yaml_name + ": " + warning);
   }
@@ -66,16 +109,40 @@ Status read_reading(const std::string& yaml, Model& model) {
   image::Preprocess usual = resolved.defaults;
   HYPS_TRY(const image::Preprocess as_stored, image::parse_preprocess(yaml, usual));
   usual.upright = true;
-  usual.scales_jpeg = model.reader.detector.has_value();
+  usual.scales_jpeg = model.is_fast;
   HYPS_TRY(model.preprocess, image::parse_preprocess(yaml, usual));
   model.turns_unasked = model.preprocess.upright && !as_stored.upright;
-  if (const image::Preprocess& settings = model.preprocess;
-      settings.resize == image::Preprocess::Resize::stretch && settings.center_crop &&
-      !settings.size) {
-    model.warnings.push_back(model.yaml_name +
-                             ": 'resize: stretch' still crops away an eighth of the width and the "
-                             "height; add 'size: 0' to keep the whole image");
+  if (model.preprocess.resize == image::Preprocess::Resize::stretch && !model.preprocess.size)
+    model.preprocess.size = 0;
+  return check_resizing_keys(stated, model);
+}
+
+// Appending keeps the line numbers in errors, but only a plain list of keys can be continued.
+// REQUIRES: the YAML is valid, and `lines` state only inherited keys that it lacks.
+void append_keys(const std::string& lines, Model& model) {
+  const auto appended = answer::stated_keys(model.yaml + "\n" + lines);
+  if (!appended || !appended->names.contains(lines.substr(0, lines.find(':')))) {
+    YAML::Node root = YAML::Load(model.yaml);
+    root.SetStyle(YAML::EmitterStyle::Block);
+    model.yaml = root.IsMap() ? YAML::Dump(root) : "";
   }
+  model.yaml += "\n" + lines;
+}
+
+// Makes the kind that --preprocess names a key of the YAML.
+Status state_kind(Model& model) {
+  HYPS_TRY(const answer::StatedKeys stated, answer::stated_keys(model.yaml));
+  if (model.kind.empty() || model.kind == stated.kind) {
+    model.kind = stated.kind;
+    return {};
+  }
+  for (const char* key : {"preprocessing", "keras", "scale", "mean", "deviation"}) {
+    if (!stated.names.contains(key)) continue;
+    return invalid(
+        fmt::format("its key {} would override --preprocess {}; remove one", key, model.kind));
+  }
+  append_keys("preprocessing: " + model.kind + "\n", model);
+  model.inherited["preprocessing"] = "--preprocess";
   return {};
 }
 
@@ -96,22 +163,16 @@ Status inherit_settings(Model& model, bool with_task) {
       model.inherited[key] = file;
     }
   };
-  inherit(files.geometry_for(inputs[0].shape), files.processor_file, {"resize", "size"});
-  inherit(files.values, files.processor_file, {});
+  if (stated.kind.empty()) {
+    inherit(files.geometry_for(inputs[0].shape), files.processor_file, {"resize", "size"});
+    inherit(files.values, files.processor_file, {});
+  }
   if (with_task) inherit(files.task, kConfigFile, {"task", "detector"});
   if (with_task && model.labels_text.empty() && !files.labels.empty()) {
     model.labels_text = files.labels;
     model.labels_path = kConfigFile;
   }
-  if (lines.empty()) return {};
-  // Appending keeps the line numbers in errors, but only a plain list of keys can be continued.
-  const auto appended = answer::stated_keys(model.yaml + "\n" + lines);
-  if (!appended || !appended->names.contains(model.inherited.begin()->first)) {
-    YAML::Node root = YAML::Load(model.yaml);
-    root.SetStyle(YAML::EmitterStyle::Block);
-    model.yaml = root.IsMap() ? YAML::Dump(root) : "";
-  }
-  model.yaml += "\n" + lines;
+  if (!lines.empty()) append_keys(lines, model);
   return {};
 }
 
@@ -150,6 +211,8 @@ std::string why_files_are_foreign(const Model& model, const Result<Model>& with_
 
 Result<Model> load_model(const ModelFiles& files) {
   HYPS_TRY(Model model, load_network(files));
+  if (const Status status = state_kind(model); !status)
+    return status.error().about(model.yaml_path);
   auto whole = with_settings(model, /*with_task=*/true);
   if (const std::string why = why_files_are_foreign(model, whole); !why.empty()) {
     model.warnings.push_back(
@@ -160,19 +223,23 @@ Result<Model> load_model(const ModelFiles& files) {
   }
   HYPS_CHECK(model.transformers.check(model.graph.inputs, model.yaml));
   if (whole || (model.transformers.task.empty() && model.transformers.labels.empty())) return whole;
-  // The folder's config.json may describe another of its models.
-  model.warnings.push_back(fmt::format("the task and labels in {} do not fit and are ignored: {}",
-                                       kConfigFile, whole.error().message));
-  auto without = with_settings(std::move(model), /*with_task=*/false);
-  return without ? std::move(without) : std::move(whole);
+  HYPS_TRY(const answer::StatedKeys stated, answer::stated_keys(model.yaml));
+  auto without = with_settings(model, /*with_task=*/false);
+  if (!without) return whole;
+  if (states_outputs(stated)) return without;
+  return invalid(fmt::format(
+      "the task and labels in {} do not fit the model: {}. Set 'task' or 'detector' in {} to do "
+      "without them",
+      kConfigFile, whole.error().message, model.yaml_name));
 }
 
 Status apply_settings(Model& model) {
-  if (const Status read = read_reading(model.yaml, model); !read.ok()) {
+  const auto stated = answer::stated_keys(model.yaml);
+  if (stated) HYPS_CHECK(check_metadata(*stated, model));
+  if (const Status read = stated ? read_reading(*stated, model) : stated.error(); !read)
     return read.error().about(model.yaml_path);
-  }
   model.labels_source = std::filesystem::path(model.labels_path).filename().string();
-  choose_labels(model);
+  HYPS_CHECK(choose_labels(*stated, model));
   if (auto& detector = model.reader.detector)
     detector->classes = expand_groups(detector->classes, model.reader.labels);
   const Status labels = answer::check(model.reader, model.graph.outputs);

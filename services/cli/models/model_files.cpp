@@ -16,6 +16,7 @@
 #include "common/model/onnx/metadata.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/vision/answer/labels.hpp"
+#include "common/vision/image/kinds.hpp"
 #include "common/vision/image/payload.hpp"
 #include "common/vision/image/yaml.hpp"
 #include "common/vision/regions/regions.hpp"
@@ -81,15 +82,24 @@ Status read_labels_file(const std::string& given, const std::string& stem, Model
   return {};
 }
 
-Status read_yaml_file(const std::string& given, const std::string& stem, Model& model) {
+// The file that --preprocess names, or "" if it names a kind or nothing.
+std::string given_yaml(const ModelFiles& files) {
+  return image::find_preprocess_kind(files.preprocess) == nullptr ? files.preprocess : "";
+}
+
+Status read_yaml_file(const ModelFiles& files, const std::string& stem, Model& model) {
+  const std::string given = given_yaml(files);
+  if (given.empty()) model.kind = files.preprocess;
+  if (!given.empty() && !std::filesystem::exists(given)) {
+    return Error{ErrorKind::not_found,
+                 fmt::format("--preprocess {} is neither a file nor one of {}", given,
+                             fmt::join(image::preprocess_kind_names(), ", "))};
+  }
   model.yaml_path = given.empty() ? stem + ".yaml" : given;
   if (given.empty() && std::filesystem::exists(stem + ".yml")) {
-    if (std::filesystem::exists(model.yaml_path)) {
-      model.warnings.push_back(
-          fmt::format("{0}.yml is ignored, because {0}.yaml exists; remove one", stem));
-    } else {
-      model.yaml_path = stem + ".yml";
-    }
+    if (std::filesystem::exists(model.yaml_path))
+      return invalid(fmt::format("both {0}.yaml and {0}.yml exist; remove one", stem));
+    model.yaml_path = stem + ".yml";
   }
   model.yaml_name =
       given.empty() ? std::filesystem::path(model.yaml_path).filename().string() : given;
@@ -139,9 +149,10 @@ std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const 
   if (file != model) more.push_back(file);
   if (source && source->has_safetensors) more.push_back(file.parent_path() / kWeightsFile);
   const std::string stem = file.parent_path() / file.stem();
-  more.insert(more.end(), {model, labels.empty() ? stem + ".labels.txt" : labels,
-                           preprocess.empty() ? stem + ".yaml" : preprocess,
-                           preprocess.empty() ? stem + ".yml" : ""});
+  const std::string yaml = given_yaml(*this);
+  more.insert(more.end(),
+              {model, labels.empty() ? stem + ".labels.txt" : labels,
+               yaml.empty() ? stem + ".yaml" : yaml, yaml.empty() ? stem + ".yml" : ""});
   for (const char* name : {kProcessorFile, kCombinedProcessorFile, kConfigFile})
     more.push_back(file.parent_path() / name);
   for (const std::string& input : inputs) {
@@ -175,7 +186,7 @@ Result<Model> load_network(const ModelFiles& files) {
   model.given = std::move(inputs.given);
   const std::filesystem::path stem = model.file.parent_path() / model.file.stem();
   HYPS_CHECK(read_labels_file(files.labels, stem, model));
-  HYPS_CHECK(read_yaml_file(files.preprocess, stem, model));
+  HYPS_CHECK(read_yaml_file(files, stem, model));
   if (const Status read = read_option_keys(model); !read)
     return read.error().about(model.yaml_path);
   model.transformers = read_transformers_files(model.file);
@@ -185,10 +196,8 @@ Result<Model> load_network(const ModelFiles& files) {
   }
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
   if (files.precision == "int8") model.rounding = onnx::Rounding::all;
-  if (files.as_of_0_4_0) {
-    model.int8 = onnx::Int8Weights::widened;
-    model.transformers.task.clear();
-  }
+  if (files.widens_int8) model.int8 = onnx::Int8Weights::widened;
+  model.is_fast = files.is_fast;
   HYPS_TRY(model.graph, load_graph(model, files.as_sent));
   HYPS_CHECK(fill_size_inputs(model));
   model.is_rewritten |= keeps_int8_weights(model);
@@ -212,23 +221,34 @@ Result<Model> load_network(const ModelFiles& files) {
 
 std::string guess_notice(const Model& model) {
   if (model.guessed.empty()) return "";
-  return fmt::format("these settings are a guess: {}. Set them in {}{}",
-                     fmt::join(model.guessed, ", "),
-                     std::filesystem::path(model.yaml_name).filename().string(),
-                     model.reader.detector ? fmt::format("; {}", answer::kSearchAdvice) : "");
+  return fmt::format(
+      "these settings are a guess: {}. Set them in {}; {}", fmt::join(model.guessed, ", "),
+      std::filesystem::path(model.yaml_name).filename().string(), answer::kSearchAdvice);
 }
 
-void tell_assumed(const Model& model) {
+std::string unknown_preprocessing_notice() {
+  std::string text =
+      "The model's preprocessing is unknown, so it takes tensors and refuses images. State how it "
+      "was trained, with --preprocess and a YAML file or one of these kinds:";
+  for (const image::PreprocessKind& kind : image::preprocess_kinds())
+    text += fmt::format("\n  {:<14}{}", kind.name, kind.summary);
+  return text;
+}
+
+void print_notices(const Model& model) {
   if (model.recognised && model.reader.detector) {
     fmt::print(stderr, "recognised a detector ({}, task {}); `hyps inspect` shows its settings\n",
                answer::to_string(model.reader.detector->family),
                answer::to_string(model.reader.detector->task));
-  } else if (is_blank(model.yaml)) {
-    fmt::print(stderr, "no {}: using the default preprocessing for {}\n", model.yaml_name,
-               model.family);
   }
   if (!model.guessed.empty()) fmt::print(stderr, "{}\n", guess_notice(model));
   for (const std::string& warning : model.warnings) fmt::print(stderr, "{}\n", printable(warning));
+  if (!model.preprocess.is_known) fmt::print(stderr, "{}\n", unknown_preprocessing_notice());
+}
+
+Model accepting_images(Model model) {
+  model.preprocess.is_known = true;
+  return model;
 }
 
 void warn_of_unused_windows(const Model& model) {
@@ -252,9 +272,8 @@ Status check_no_payload(const Model& model) {
 
 Result<image::Ingested> load_inputs(const std::string& path, const Model& model) {
   HYPS_TRY(const Blob payload, read_file(path, kMaxInputBytes));
-  if (model.reader.detector || image::looks_like_image(image::without_base64(payload))) {
-    tell_assumed(model);
-  }
+  if (model.reader.detector || image::looks_like_image(image::without_base64(payload)))
+    print_notices(model);
   auto made = image::ingest(payload, model.preprocess, model.graph.inputs, &onnx::parse_tensor);
   if (!made) return made.error().about(path);
   return made;

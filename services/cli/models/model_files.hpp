@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,15 +22,15 @@ inline constexpr const char* kModelHelp =
     "MODEL.onnx, a folder with a model, or hf:OWNER/NAME[@REVISION] from Hugging Face";
 
 struct ModelFiles {
-  std::string model;                // A file, a folder or hf:OWNER/NAME, as given.
-  std::string labels;               // path; empty: beside the model if there
-  std::string preprocess;           // path; empty: beside the model if there, else ImageNet's usual
+  std::string model;       // A file, a folder or hf:OWNER/NAME, as given.
+  std::string labels;      // path; empty: beside the model if there
+  std::string preprocess;  // A kind, or the path of a YAML file in place of the model's own.
   std::vector<std::string> inputs;  // as given (inputs.hpp)
   std::string weights = "full";     // or "half"
   std::string precision = "fp32";   // or "fp16" or "int8"
   bool as_sent = false;             // what an input's shape leaves open is as in what to run on
-  // As release 0.4.0 reads them: with widened int8 weights, and without the task of config.json.
-  bool as_of_0_4_0 = false;
+  bool is_fast = false;             // JPEGs may be decoded at a reduced size.
+  bool widens_int8 = false;  // The plans that releases before 0.5.0 have stored are for that graph.
 
   // Every file that loading the model may read, in addition to `more`.
   [[nodiscard]] std::vector<std::string> paths(std::vector<std::string> more = {}) const;
@@ -43,6 +44,7 @@ struct Model {
   bool is_rewritten = false;  // The graph is not the file's, for example in its input size.
   onnx::Rounding rounding = onnx::Rounding::reproducible;
   onnx::Int8Weights int8 = onnx::Int8Weights::kept;
+  bool is_fast = false;
   bool separates_weights = false;  // It is uploaded with a file for each large weight.
   onnx::GivenInputs given;         // shapes of all inputs by name, if anything was given
   std::string payload;             // path of what to run on; empty: none was given
@@ -58,8 +60,10 @@ struct Model {
   TransformersFiles transformers;
   std::map<std::string, std::string> inherited;  // The keys from those files, and from which one.
   std::string family;  // Whose defaults apply to the keys that the YAML leaves out.
+  std::string kind;    // The kind of preprocessing that the YAML or --preprocess names, if any.
+  std::set<std::string> kind_keys;  // The keys whose defaults come from that kind.
   std::string labels_source;
-  std::vector<std::string> guessed;  // The keys whose values are guesses.
+  std::vector<std::string> guessed;  // Those of `detector` and `anchors` that are guesses.
   std::vector<std::string> warnings;
   bool recognised = false;     // The task or detector comes from the model file, not from the YAML.
   bool turns_unasked = false;  // photos upright: the YAML does not say `orientation`
@@ -70,8 +74,12 @@ Result<Model> load_network(const ModelFiles& files);
 Status apply_settings(Model& model);
 // Says which settings are guesses and how to check them; empty if none are.
 std::string guess_notice(const Model& model);
-// Where pictures are to be read, and nobody has said how: says what is assumed.
-void tell_assumed(const Model& model);
+// Says that the model refuses images, and lists the kinds of preprocessing.
+std::string unknown_preprocessing_notice();
+// Prints what hyps has recognised, what is unknown, and the warnings.
+void print_notices(const Model& model);
+// For measurements with generated images, for which any preprocessing will do.
+Model accepting_images(Model model);
 // For commands that concern only the network.
 void warn_of_unused_windows(const Model& model);
 // The settings that follow from the model and its own files.

@@ -22,7 +22,12 @@ Result<bundle::Stage> load_second_model(regions::Crops crops) {
   if (!model.windows.empty()) {
     return invalid("crops cannot have windows; remove that key from " + model.yaml_name);
   }
-  tell_assumed(model);
+  print_notices(model);
+  if (!model.preprocess.is_known) {
+    return invalid(
+        "its preprocessing is unknown; add a line such as 'preprocessing: imagenet' to " +
+        model.yaml_name);
+  }
   bundle::Stage stage = stage_of(model);
   crops.model = model.name;
   stage.crops = std::move(crops);
@@ -54,7 +59,7 @@ Result<FolderResult> run_pipeline(const PipelineOptions& options, const Model& m
   constexpr std::size_t kMaxImageBytes = 256U << 20U;
   bundle::Pipeline pipeline{options.windows_of(model), {stage_of(model)}};
   pipeline.stages.front().extras.fast = std::move(fast);
-  tell_assumed(model);
+  print_notices(model);
   for (const regions::Crops& crops : options.crops()) {
     auto stage = load_second_model(crops);
     if (!stage) return stage.error().about("--then " + crops.model);

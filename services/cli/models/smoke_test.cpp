@@ -54,8 +54,8 @@ Status smoke_test(const Model& model) {
   for (const cnn::Value& input : inputs) bytes += input.bytes();
   for (const cnn::Value& output : model.graph.outputs) bytes += output.bytes();
   HYPS_CHECK(check_memory("its inputs and outputs", bytes));
-  const auto image =
-      image::ingest(noise_pictures(1).front(), model.preprocess, inputs, &onnx::parse_tensor);
+  const auto image = image::ingest(noise_pictures(1).front(), accepting_images(model).preprocess,
+                                   inputs, &onnx::parse_tensor);
   if (image) return run_once(model, *image);
 
   image::Ingested zeros;

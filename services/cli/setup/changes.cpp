@@ -95,6 +95,7 @@ class ChangePlanner {
     DeployedModel& facts = facts_[options.name];
     facts.name = options.name;
     facts.labels = model.reader.labels;
+    facts.refuses_images = !model.preprocess.is_known;
     facts.layout = model.reader.detector ? "detector" : "";
     changes_.push_back({(exists ? "replace the model " : "deploy the model ") + options.name,
                         [&cli = cli_, options, place = source.place]() -> Status {
@@ -138,6 +139,7 @@ class ChangePlanner {
     if (camera.model.empty()) return at("", invalid(camera.name + " needs a model"));
     HYPS_CHECK(at("model", check_available(camera.model)));
     const DeployedModel* model = facts_of(camera.model);
+    if (model != nullptr) HYPS_CHECK(at("model", check_accepts_images(*model)));
     if (model != nullptr) HYPS_CHECK(at("only", tracking::check_only(camera, model->labels)));
     if (!camera.recheck.empty()) {
       HYPS_CHECK(at("recheck", check_available(camera.recheck)));

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "common/base/cache_folder.hpp"
+#include "common/base/ids.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -194,6 +195,11 @@ Result<std::string> Actions::deploy(const http::Request& request,
   }
   std::vector<std::string> arguments{"deploy"};
   if (upload.value("fast", false)) arguments.emplace_back("--fast");
+  if (const std::string kind = upload.value("preprocess", ""); !kind.empty()) {
+    // A path would let the user read the gateway's files.
+    if (!is_valid_name(kind)) return invalid("preprocess must name a kind, such as imagenet");
+    arguments.push_back("--preprocess=" + kind);
+  }
   arguments.insert(arguments.end(), {"--", model});
   HYPS_TRY(const std::size_t total, check_upload(files, options_.max_model_bytes));
   if (request.header("content-length") != std::to_string(total)) {

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
+#include "common/vision/answer/outdated.hpp"
 #include "services/hub/api/status.hpp"
 #include "services/hub/verification/steps.hpp"
 #include "services/hub/workers/refused_peers.hpp"
@@ -79,6 +81,10 @@ std::vector<std::string> advice_of(const State& s) {
   for (const auto& [name, model] : s.models) {
     if (const PlanState* plan = s.plans.find(model.plan))
       std::ranges::move(unvoted_step_warnings(*plan), std::back_inserter(advice));
+    const protocol::ModelSpec& spec = model.spec;
+    std::string outdated =
+        answer::redeployment_advice(name.text, spec.reading, spec.guesses, spec.fast);
+    if (!outdated.empty() && !spec.any_zone) advice.push_back(std::move(outdated));
   }
   for (const auto& [name, accelerator] : s.accelerators) {
     if (const std::string& text = accelerator.report.advice;

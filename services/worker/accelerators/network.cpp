@@ -4,6 +4,7 @@
 
 #include "common/plan/bundle/read.hpp"
 #include "common/plan/partition/bands.hpp"
+#include "common/vision/image/kinds.hpp"
 
 namespace hyps::accelerators {
 namespace {
@@ -78,6 +79,7 @@ Status Network::read(const std::filesystem::path& bundle, const std::string& kin
   if (inputs.size() != 1 || inputs[0].shape.size() != 4) {
     return Error{ErrorKind::unsupported, "an accelerator needs a model that takes one image"};
   }
+  if (!settings.is_known) return image::unknown_preprocessing();
   formats = formats_for(settings, inputs[0]);
   return {};
 }

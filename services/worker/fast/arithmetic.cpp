@@ -70,7 +70,9 @@ Result<Arithmetic> fastest_arithmetic(const cnn::Graph& network, const bundle::F
   std::vector<Arithmetic> candidates = candidates_of(network, fast, engine.has_fp16());
   const auto known = std::ranges::find(candidates, chosen, &Arithmetic::name);
   if (known != candidates.end()) return std::move(*known);
-  const auto input = image::preprocess(noise_image(), settings, network.inputs[0]);
+  image::Preprocess for_noise = settings;
+  for_noise.is_known = true;
+  const auto input = image::preprocess(noise_image(), for_noise, network.inputs[0]);
   if (candidates.size() == 1 || !input) return std::move(candidates.front());
 
   const auto is_fp16 = [](const auto& one) { return one.graph.precision == cnn::Precision::fp16; };

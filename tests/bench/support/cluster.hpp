@@ -21,6 +21,7 @@ inline std::filesystem::path save_model(const cnn::Graph& graph,
                                         const std::filesystem::path& folder) {
   const auto file = folder / (graph.name + ".onnx");
   if (const auto saved = onnx::save(graph, file); !saved.ok()) fail(saved.error().message);
+  std::ofstream(folder / (graph.name + ".yaml")) << "preprocessing: imagenet\n";
   return file;
 }
 inline cnn::Graph zoo_model(const std::string& name) {

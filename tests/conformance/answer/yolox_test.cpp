@@ -74,8 +74,9 @@ TEST(Yolox, FindsWhatAnotherEngineFound) {
   reader.detector = recognise(graph->inputs, graph->outputs);
   ASSERT_TRUE(reader.detector.has_value());
   ASSERT_TRUE(check(reader, graph->outputs).ok());
-  const image::Preprocess settings =
+  image::Preprocess settings =
       usual_preprocess(*reader.detector, image::usual_preprocess(graph->inputs));
+  settings.filter = image::Preprocess::Filter::bilinear;  // The boxes were recorded with Pillow.
   const auto engine = engine::make_onednn_engine(0);
   const auto network = engine->compile(*graph);
   ASSERT_TRUE(network.ok()) << network.error().message;

@@ -172,8 +172,8 @@ TEST_F(Files, AnEmptyFileSaysNothingAndThatIsTold) {
   EXPECT_EQ(names.code, 4);
   EXPECT_THAT(names.errors, HasSubstr("empty has no names; add one per line, or remove the file"));
   const Outcome settings = hyps({"run", shapes_, "--input", star_, "--preprocess", at("empty")});
-  EXPECT_EQ(settings.code, 0) << "every key may be left out";
-  EXPECT_THAT(settings.errors, HasSubstr("using the default preprocessing for ImageNet"));
+  EXPECT_EQ(settings.code, 4);
+  EXPECT_THAT(settings.errors, HasSubstr("preprocessing is unknown"));
 }
 
 TEST_F(Files, AReservedNameIsRefusedWithTheRule) {

@@ -47,7 +47,7 @@ std::vector<Sample> samples() {
         outside + ".expected.npy"},
        0,
        ""},
-      {"GreyInput", run("CASES/grey_1x1x28x28.onnx", "CASES/frame_whole.jpg"), 0, "label"},
+      {"GreyInput", run("CASES/grey_1x1x28x28.onnx", "CASES/frame_whole.jpg", {"--preprocess", "0-to-1"}), 0, "label"},
       {"DamagedFrame", run(kShapes, "CASES/frame_damaged_in_the_middle.jpg"), 4, "damaged"},
       {"PortraitOnItsSide", run(kSqueezenet, "CASES/portrait-exif6.jpg", kAsTrained), 0, "dogsled"},
       {"Progressive", run(kSqueezenet, "CASES/progressive-12mp.jpg", kAsTrained), 0, "0."},

@@ -217,19 +217,19 @@ TEST_F(SpeedOptions, FastQuantisesAModelAndRefusesWhatNeedsExactResults) {
   EXPECT_EQ(json_of(hyps({"infer", star_, "-o", "json"})).at("top").at(0).at("label"), "star");
 }
 
-TEST_F(SpeedOptions, ADetectorDecodesLargeJpegsAtAReducedScaleAsHypsRunDoes) {
+TEST_F(SpeedOptions, TheYamlReducesLargeJpegsAsInHypsRun) {
   const std::string model = assets_folder() + "/detectors/yolox_nano.onnx";
   if (!std::filesystem::exists(model)) GTEST_SKIP() << "no HYPS_ASSETS/detectors";
   image::Image large{1664, 832, {}};
   for (int i = 0; i < 3 * large.width * large.height; ++i)
     large.rgb.push_back(static_cast<std::uint8_t>(i / 7));
   const std::string photo = home_.path() / "large.jpg";
-  const std::string full = home_.path() / "full.yaml";
+  const std::string scaled = home_.path() / "scaled.yaml";
   ASSERT_TRUE(write_file(photo, image::to_jpeg(large).value()).ok());
-  ASSERT_TRUE(write_file(full, "jpeg: full").ok());
+  ASSERT_TRUE(write_file(scaled, "jpeg: scaled").ok());
   ASSERT_NO_FATAL_FAILURE(start_with("auto"));
   std::vector<nlohmann::json> outputs;
-  for (const auto& settings : {std::vector<std::string>(), {"--preprocess", full}}) {
+  for (const auto& settings : {std::vector<std::string>(), {"--preprocess", scaled}}) {
     const auto with_settings = [&](std::vector<std::string> words) {
       words.insert(words.end(), settings.begin(), settings.end());
       return hyps(words);

@@ -125,7 +125,7 @@ TEST_F(Boxes, OfANetworkThatIsFetchedByItsName) {
 }
 
 TEST_F(Boxes, AreNumbersWhereTheYamlSaysSo) {
-  ASSERT_TRUE(write_file(at("dogs.yaml"), "detector: none\n").ok());
+  ASSERT_TRUE(write_file(at("dogs.yaml"), "detector: none\npreprocessing: 0-to-1\n").ok());
   const Outcome outcome =
       cluster_.hyps({"run", at("dogs.onnx"), "--input", at("wide.ppm"), "-o", "json"});
   ASSERT_EQ(outcome.code, 0) << outcome.errors;

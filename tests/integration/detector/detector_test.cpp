@@ -137,6 +137,7 @@ TEST_F(Detectors, AnInputFixedAtDeploymentLeavesAPlainPictureToSend) {
   const std::string fixed = "image_shape=" + at("shape.npy");
   const Picture picture = shipped_pictures()[0];
   ASSERT_TRUE(write_file(at("picture.jpg"), picture.bytes.text()).ok());
+  ASSERT_TRUE(write_file(at("detector.yaml"), "preprocessing: 0-to-1\n").ok());
   const json local = [&] {
     EXPECT_EQ(cluster_
                   .hyps({"partition", at("detector.onnx"), "--input", fixed, "--threshold", kCut,

@@ -45,6 +45,7 @@ TEST(Guesses, OfDiscsAreAsOfPhotographs) {
   }
   ModelFiles files;
   files.model = (fs::path(assets) / "models" / "squeezenet1.1.onnx").string();
+  files.preprocess = "imagenet";
   const auto model = load_model(files);
   ASSERT_TRUE(model.ok());
   CutOptions cut;

@@ -24,19 +24,6 @@ TEST(PreprocessYaml, OfNothingIsTheDefault) {
   }
 }
 
-TEST(PreprocessYaml, NamesThePreprocessingOfKerasWhichOtherKeysOverride) {
-  const auto written = [](const std::string& yaml) {
-    return to_yaml(parse_preprocess(yaml).value());
-  };
-  const std::string whole = "resize: stretch\nsize: 0\n";
-  EXPECT_EQ(written("keras: torch"), written(whole));
-  EXPECT_EQ(written("keras: tf"), written(whole + "scale: 1\nmean: 127.5\ndeviation: 127.5"));
-  EXPECT_EQ(
-      written("deviation: 2\nkeras: caffe"),
-      written(whole + "channels: bgr\nscale: 1\nmean: [103.939, 116.779, 123.68]\ndeviation: 2"));
-  EXPECT_THAT(problem("keras: vgg"), HasSubstr("caffe, tf, torch"));
-}
-
 TEST(PreprocessYaml, ReadsEveryKey) {
   const auto parsed = parse_preprocess(
       "resize: stretch\nsize: 128\ncenter_crop: false\nchannels: bgr\nscale: 1/128\n"
