@@ -1,6 +1,7 @@
 """Photos that need much memory, have large files or are in other formats, on a real cluster."""
 import base64
 import csv
+import shutil
 import subprocess
 import unittest
 
@@ -34,6 +35,19 @@ class Formats(unittest.TestCase):
         self.assertIn("camera RAW", found.pop("d.dng"))
         self.assertIn("more than", found.pop("too-large.jpg"))
         self.assertEqual(found, dict.fromkeys(["a.tif", "b.bmp", "c.gif", "motion.jpg"], "star"))
+
+    def test_a_large_file_of_twelve_bits_is_compressed_with_the_models_depth(self):
+        site = self.start(SHAPES)
+        grey = Image.open(STAR).convert("L").resize((3000, 3000), Image.NEAREST)
+        grey.convert("I").point(lambda level: level * 16).convert("I;16").save(site.home / "a.tif")
+        self.assertIn("`bits: 12`", site.hyps("infer", "a.tif", code=1))
+        for file in SHAPES.parent.glob("shapes.*"):
+            shutil.copy(file, site.home)
+        with (site.home / "shapes.yaml").open("a") as settings:
+            settings.write("bits: 12\n")
+        site.hyps("remove", "shapes")
+        site.hyps("deploy", "shapes.onnx")
+        self.assertEqual(site.json("infer", "a.tif")[0]["top"][0]["label"], "star")
 
     def test_a_plain_publisher_may_send_them_also_as_base64(self):
         site = self.start(SHAPES)

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "common/api/admin/recheck_job.hpp"
+#include "common/cluster/protocol/model_spec.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/types/codec.hpp"
@@ -39,7 +40,8 @@ class Inference {
     HYPS_TRY(Texts files, prepare());
     for (const std::string& file : files)
       printer_.expect_name(file.size() + (is_video(file) ? std::string_view("#10000").size() : 0));
-    frames_.emplace(std::move(files), options_.fps);
+    HYPS_TRY(const int bits, ask_stated_bits());
+    frames_.emplace(std::move(files), options_.fps, bits);
     HYPS_CHECK(send_all());
     if (events_) HYPS_CHECK(events_->print(cli_, *client_, frame_names_, frame_results_));
     if (events_ && !options_.draw.empty()) HYPS_CHECK(events_->draw(frame_results_));
@@ -110,6 +112,15 @@ class Inference {
     return dump({options_.manner.model, options_.fps, model->fast && options_.manner.keep_outputs,
                  model->revision, model->weights, model->precision, model->windows, model->then,
                  model->max_crops.value_or(0)});
+  }
+
+  // A large image is reduced to 8 bits here, so this must know the model's setting `bits`.
+  Result<int> ask_stated_bits() {
+    const auto model = reply::ask<reply::ModelDetails>(*client_, options_.manner.model);
+    if (!model) return is_refusal(model.error()) ? Result(0) : model.error();
+    HYPS_TRY(const protocol::ModelSpec spec, protocol::decode_spec(dump(model->spec)));
+    const auto settings = image::parse_preprocess(spec.reading);
+    return settings ? settings->bits : 0;  // The workers report settings that cannot be read.
   }
 
   Status open_file() {

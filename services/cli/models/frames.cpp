@@ -30,7 +30,7 @@ bool is_video(const std::filesystem::path& path) {
 std::optional<Frames::Frame> Frames::next() {
   while (file_ < paths_.size()) {
     const std::string& path = paths_[file_];
-    auto data = decoder_ || is_video(path) ? next_of_video() : read_picture(path);
+    auto data = decoder_ || is_video(path) ? next_of_video() : read_picture(path, stated_bits_);
     if (data) ++count_;
     if (decoder_ && data && data->ok()) {
       ++number_;

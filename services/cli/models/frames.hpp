@@ -24,8 +24,9 @@ class Frames {
     std::optional<double> time_s = {};  // Within its video.
   };
 
-  // An `fps` of 0 takes every frame of a video.
-  Frames(std::vector<std::string> paths, double fps) : paths_(std::move(paths)), fps_(fps) {}
+  // An `fps` of 0 takes every frame of a video. `stated_bits` is as for read_picture().
+  Frames(std::vector<std::string> paths, double fps, int stated_bits = 0)
+      : paths_(std::move(paths)), fps_(fps), stated_bits_(stated_bits) {}
 
   std::optional<Frame> next();
   // For a progress bar. A video that has not been opened counts as one.
@@ -42,6 +43,7 @@ class Frames {
 
   const std::vector<std::string> paths_;
   const double fps_;
+  const int stated_bits_;
   std::size_t file_ = 0;
   std::size_t count_ = 0;
   std::unique_ptr<video::Decoder> decoder_;
