@@ -36,6 +36,7 @@ export interface Result {
   top?: Finding[];
   detections?: Finding[];
   segments?: Finding[];
+  possibly_cut?: boolean;
   text?: string;
   embedding?: number[];
   summary?: string;  // Replaces a result that is too large for the history of events.

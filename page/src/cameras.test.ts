@@ -16,6 +16,8 @@ test('a detection must reach its threshold and stand in a zone', () => {
   const dog = (score: number, bottom: number): Finding => ({id: 1, label: 'hound, Dog', score, box: [0, 0, 10, bottom]});
   const answer = {job: '', state: 'done', picture: {width: 100, height: 100}, detections: [dog(0.6, 100), dog(0.5, 100), dog(0.9, 40)]};
   assert.deepEqual(filtered(answer, camera).detections, [dog(0.6, 100)]);
+  const classes = (score: number, probability: number) => filtered({...answer, top: [{id: 1, label: 'dog', score, probability}]}, camera).top?.length;
+  assert.deepEqual([classes(7, 0.1), classes(-1, 0.9)], [0, 1]);
   assert.deepEqual(filtered(answer, {...camera, only: ['person']}).detections, []);
   assert.deepEqual(filtered(answer, {...camera, only: ['animal']}).detections, [dog(0.6, 100)]);
   assert.deepEqual(filtered(answer, {...camera, masks: camera.zones}).detections, []);

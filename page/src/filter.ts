@@ -24,7 +24,7 @@ export function filtered(answer: Answer, {zones, thresholds, only, masks = {}, a
   const {picture, top, detections} = answer;
   const isAmong = (found: Finding, wanted?: string[]) =>
     !wanted || wanted.flatMap(name => [name, ...GROUPS.get(name)?.split(',') ?? []]).some(name => namesOf(found).includes(name));
-  const counts = (found: Finding) => namesOf(found).every(name => (found.score ?? 0) >= (thresholds[name] ?? 0)) && isAmong(found, only);
+  const counts = (found: Finding) => namesOf(found).every(name => (found.probability ?? found.score ?? 0) >= (thresholds[name] ?? 0)) && isAmong(found, only);
   const labelsOf = new Map(Object.entries(applies_to).map(([shape, label]) => [shape, namesOf({id: 0, label})]));
   const isIn = (polygons: Record<string, Point[]>, found: Finding, lowest = 1, {box} = found) => box && picture && Object.entries(polygons).some(
     ([name, polygon]) => isAmong(found, labelsOf.get(name)) &&

@@ -43,6 +43,10 @@ test('puts agreeing replicas into one row, and an outvoted one into its own', ()
   assert.deepEqual(rowsOf(spans).map(({name, worker, agreed, spans}) => [name, worker, agreed, spans.length]), [['v01', 'w3', ['w1'], 3], ['v01', 'w2', [], 1]]);
 });
 
+test('says that a list may be cut', () => {
+  assert.equal(resultText({detections: [{id: 0, label: 'cat', score: 0.5}], possibly_cut: true}), 'cat 50 %, and possibly more');
+});
+
 test('shows a class’s probability, and never a logit as a percentage', () => {
   assert.deepEqual([{score: 7.61, probability: 0.5}, {score: 7.61}].map(found => resultText({top: [{id: 0, label: 'cat', ...found}]})), ['cat 50 %', 'cat 7.61']);
 });

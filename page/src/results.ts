@@ -5,12 +5,12 @@ import {finding, nameOf, plural} from './words';
 const quoted = (text: string) => (text ? `“${text}”` : 'no text');
 
 /** Returns nothing for a result that holds only tensors. */
-export function resultText({detections, segments, top, text, embedding, summary}: Result): string | undefined {
+export function resultText({detections, segments, top, text, embedding, summary, possibly_cut}: Result): string | undefined {
   if (summary !== undefined) return summary || 'too large to keep';
   if (text !== undefined) return quoted(text);
   if (embedding) return `embedding of ${plural(embedding.length, 'value')}`;
   const found = detections ?? segments ?? top?.slice(0, 1);
-  return found && (found.map(objectText).join(', ') || 'nothing found');
+  return found && (found.map(objectText).join(', ') || 'nothing found') + (possibly_cut ? ', and possibly more' : '');
 }
 
 /** For example, "colour: red 97 %; plates: plate 90 % (reader: “AB123”)". */

@@ -786,7 +786,7 @@
   function filtered(answer, { zones, thresholds, only, masks = {}, applies_to = {} }) {
     const { picture, top: top2, detections } = answer;
     const isAmong = (found, wanted) => !wanted || wanted.flatMap((name) => [name, ...GROUPS.get(name)?.split(",") ?? []]).some((name) => namesOf(found).includes(name));
-    const counts = (found) => namesOf(found).every((name) => (found.score ?? 0) >= (thresholds[name] ?? 0)) && isAmong(found, only);
+    const counts = (found) => namesOf(found).every((name) => (found.probability ?? found.score ?? 0) >= (thresholds[name] ?? 0)) && isAmong(found, only);
     const labelsOf2 = new Map(Object.entries(applies_to).map(([shape, label]) => [shape, namesOf({ id: 0, label })]));
     const isIn = (polygons, found, lowest = 1, { box } = found) => box && picture && Object.entries(polygons).some(
       ([name, polygon]) => isAmong(found, labelsOf2.get(name)) && encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))])
@@ -797,12 +797,12 @@
 
   // src/results.ts
   var quoted = (text) => text ? `“${text}”` : "no text";
-  function resultText({ detections, segments, top: top2, text, embedding, summary }) {
+  function resultText({ detections, segments, top: top2, text, embedding, summary, possibly_cut }) {
     if (summary !== void 0) return summary || "too large to keep";
     if (text !== void 0) return quoted(text);
     if (embedding) return `embedding of ${plural(embedding.length, "value")}`;
     const found = detections ?? segments ?? top2?.slice(0, 1);
-    return found && (found.map(objectText).join(", ") || "nothing found");
+    return found && (found.map(objectText).join(", ") || "nothing found") + (possibly_cut ? ", and possibly more" : "");
   }
   var thenText = ({ then = {} }) => Object.entries(then).map(([model, result]) => `${model}: ${resultText(result) ?? "tensors"}`).join("; ");
   var objectText = (found) => `${finding(found)}${thenText(found) && ` (${thenText(found)})`}`;
