@@ -308,6 +308,11 @@ void write_all(const fs::path& root) {
   add_cameras({root, "camera"});
   add_event_queries({root, "events"});
   add_mjpeg_streams({root, "mjpeg"});
+  Corpus(root, "video")
+      .add(
+          "corrupt input packet\ndemuxer+ffmpeg -> pkt_dts_time:1\nconcealing 1\n"
+          "corrupt decoded frame\ndecoder -> pts_time:1 keyframe:1 frame_type:3\n-1.000000\n"
+          "-2.000000\nn: 0 pts: 0 s:2x2\ncolor_space:bt709\n");
   Corpus(root, "seal").add(std::string(200, '\1'));
 }
 
