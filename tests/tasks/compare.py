@@ -48,7 +48,10 @@ def differences(result, wanted):
             yield 0, 1
         return
     left = list(result["detections"])
-    for i, row in enumerate((wanted.get("obb") or wanted["boxes"])[:100]):
+    rows = wanted.get("obb") or wanted["boxes"]
+    if len(rows) > 100:  # Only the best are compared, because Ultralytics cuts its own list.
+        del left[sum(bool(is_on_image(row, **result["picture"])) for row in rows[:100]):]
+    for i, row in enumerate(rows[:100]):
         if not is_on_image(row, **result["picture"]):
             continue
         found = min(left, key=lambda each: distance(each, row))

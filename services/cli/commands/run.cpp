@@ -201,7 +201,7 @@ void print_answer(const Cli& cli, const RunOptions& options, const std::string& 
   } else {
     print_findings(answer);
   }
-  fmt::print(stderr, "{}", omitted_crops_notice({answer}));
+  fmt::print(stderr, "{}", limits_notice({answer}));
 }
 
 Status draw_answer(const RunOptions& options, const ImageResult& answer) {

@@ -80,7 +80,7 @@ std::string in_one_line(const std::vector<Finding>& findings) {
   return line;
 }
 
-std::string omitted_crops_notice(const std::vector<ImageResult>& results) {
+std::string limits_notice(const std::vector<ImageResult>& results) {
   std::map<std::string, std::size_t> omitted;
   for (const ImageResult& result : results) {
     for (const auto& [model, counts] : result.crops) omitted[model] += counts.omitted;

@@ -32,6 +32,6 @@ std::string in_one_line(const std::vector<Finding>& findings);
 
 // One line for each second model that missed objects in these results because of its limit, and
 // one if a list of objects is possibly cut.
-std::string omitted_crops_notice(const std::vector<ImageResult>& results);
+std::string limits_notice(const std::vector<ImageResult>& results);
 
 }  // namespace hyps::cli

@@ -46,6 +46,6 @@ std::string RunSummary::text(Milliseconds now) const {
   return fmt::format("{}\n{} failed:\n{}", out, failures_.count(), failures_.lines());
 }
 
-std::string RunSummary::limits_notice() const { return omitted_crops_notice({omitted_}); }
+std::string RunSummary::limits_notice() const { return cli::limits_notice({omitted_}); }
 
 }  // namespace hyps::cli

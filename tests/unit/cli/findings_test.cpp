@@ -35,8 +35,8 @@ TEST(Findings, OfSecondModelsAreDrawn) {
 
 TEST(Findings, SayHowManyObjectsGotNoCrop) {
   const ImageResult failed;
-  EXPECT_EQ(omitted_crops_notice({failed}), "");
-  EXPECT_THAT(omitted_crops_notice({car_with_plate(), failed, car_with_plate()}),
+  EXPECT_EQ(limits_notice({failed}), "");
+  EXPECT_THAT(limits_notice({car_with_plate(), failed, car_with_plate()}),
               ::testing::MatchesRegex("plates did not see 4 objects[^\n]*--max-crops\n"));
 }
 
@@ -44,7 +44,7 @@ TEST(Findings, SayThatASecondModelsListWasCut) {
   ImageResult result = car_with_plate();
   EXPECT_FALSE(lacks_objects(result));
   result.detections[0].then["plates"].possibly_cut = true;
-  EXPECT_THAT(omitted_crops_notice({result}), ::testing::HasSubstr("a limit has cut their list"));
+  EXPECT_THAT(limits_notice({result}), ::testing::HasSubstr("a limit has cut their list"));
 }
 
 }  // namespace
