@@ -134,7 +134,7 @@ OpenDecoder open_heic(const Blob& bytes) {
                                       "or the container image, or send a JPEG",
                                       heif_get_version()));
   }
-  HYPS_CHECK(opened);
+  if (!opened) return opened.error();
   const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
   if (heif_has_compatible_brand(data, static_cast<int>(bytes.size()), "msf1") == 1)
     return broken("HEIC", "it is an animation; send its frames as still images");
