@@ -172,6 +172,6 @@ class Networks(unittest.TestCase):
         found = self.site.json("inspect", folder)
         self.assertEqual((found["inputs"][0]["shape"], found["warnings"]), ([1, 3, 32, 48], []))
         self.assertEqual(found["settings"]["mean"], {"value": "[103.939, 116.779, 123.68]",
-                                                     "source": "model.yaml", "guess": False})
+                                                     "source": "keras-caffe", "guess": False})
         (folder / "model.yaml").write_text("resize: stretch\n")
-        self.assertIn("still crops away an eighth", self.site.hyps("inspect", folder))
+        self.assertEqual(self.site.json("inspect", folder)["settings"]["size"]["value"], "0")
