@@ -61,6 +61,7 @@ class Download(unittest.TestCase):
     def setUp(self):
         hub = self.hub = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         hub.files, hub.requests, hub.main = files_of(VIT), [], MAIN
+        hub.files["preprocessor_config.json"] = b'{"size": 16, "image_mean": 0, "image_std": 1}'
         hub.token, hub.breaks_after, hub.has_ranges, hub.damage = None, None, True, bytes
         threading.Thread(target=hub.serve_forever, args=(0.05,)).start()
         self.addCleanup(hub.server_close)
@@ -120,7 +121,7 @@ class Download(unittest.TestCase):
         self.assertIn(MAIN, self.inspect(HF_HUB_OFFLINE="1"))
 
     def test_a_damaged_download_is_not_kept(self):
-        self.hub.damage = lambda content: content[:-1] + b"?"
+        self.hub.damage = lambda content: content[:-1] + bytes([content[-1] ^ 1])
         self.assertIn("checksum", self.inspect(fails=True))
         self.assertEqual(list(self.site.home.rglob("model.safetensors*")), [])
         self.hub.damage = bytes
