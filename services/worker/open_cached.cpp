@@ -86,6 +86,11 @@ Opened open_cached(const Load& load, BundleCache& cache, engine::Engine& engine,
   if (packing.ready != nullptr) {
     cache.use_packed(used);
     auto runner = opened(BundleCache::Check::all_but_weights);
+    if (runner && (*runner)->footprint().rereads_graph) {
+      HYPS_TRY(const auto verified,
+               cache.make_bundle(load.serial, load.partition.files, BundleCache::Check::all));
+      BundleCache::remove_bundle(verified);
+    }
     if (runner || runner.error().kind != ErrorKind::corrupt) return runner;
     log_packed("packed.rebuilt", load, runner.error());
     packing.ready.reset();

@@ -39,6 +39,7 @@ Result<std::optional<Fast>> read_fast(const std::filesystem::path& folder,
     return invalid("fast.onnx belongs to another model; deploy the model again");
   }
   int8.outputs = network.outputs;
+  int8.adapts = network.adapts;
   fast.int8 = std::move(int8);
   return std::optional(std::move(fast));
 }

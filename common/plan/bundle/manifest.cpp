@@ -62,6 +62,7 @@ Result<Manifest> manifest_from(const nlohmann::json& json) {
     HYPS_TRY(manifest.network_input, value_from(*input));
   }
   if (json.value("precision", "") == "fp16") manifest.precision = cnn::Precision::fp16;
+  manifest.adapts = json.value("adapts", false);
   return manifest;
 }
 
@@ -86,6 +87,7 @@ Status write_manifest(const Manifest& manifest, const std::filesystem::path& fil
                       {"memory_bytes", manifest.memory_bytes}};
   if (manifest.network_input) json["network_input"] = to_json(*manifest.network_input);
   if (manifest.precision == cnn::Precision::fp16) json["precision"] = "fp16";
+  if (manifest.adapts) json["adapts"] = true;
   return write_file(file, json.dump(2) + "\n");
 }
 

@@ -145,6 +145,7 @@ Status write_network(const Stage& stage, bool upright, Role role, Manifest& mani
   HYPS_TRY(const partition::Plan uncut, uncut_plan(stage.graph));
   HYPS_TRY(const cnn::Graph network, partition::extract(stage.graph, uncut, uncut.partitions[1]));
   manifest.precision = partition::precision_of(stage.graph, uncut.partitions[1]);
+  manifest.adapts = network.adapts;
   return write_graph(network, stage.extras, dir);
 }
 

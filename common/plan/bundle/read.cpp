@@ -44,6 +44,7 @@ Result<cnn::Graph> read_graph(const std::filesystem::path& dir, const Manifest& 
   const auto file = dir / "model.onnx";
   HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
   graph.precision = manifest.precision;
+  graph.adapts = manifest.adapts;
   std::vector<cnn::Value> inputs = manifest.inputs;
   if (manifest.network_input) {
     if (graph.inputs.empty() || !is_part_of(graph.inputs[0], *manifest.network_input)) {
@@ -95,6 +96,7 @@ Status read_region(const std::filesystem::path& dir, const protocol::ModelSpec& 
   const auto file = dir / "model.onnx";
   HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
   graph.precision = bundle.manifest.precision;
+  graph.adapts = bundle.manifest.adapts;
   const std::size_t outputs = bundle.manifest.outputs.size();
   if (graph.inputs.size() != 1 || (outputs != 1 && outputs != graph.outputs.size() + 1)) {
     return Error{ErrorKind::corrupt, "manifest.json and model.onnx disagree on inputs or outputs"};

@@ -65,6 +65,7 @@ class Extraction {
       : graph_(graph), plan_(plan), partition_(partition), strips_(strips), reuses_(reuses) {
     part_.name = plan.model + "." + partition.name.text;
     part_.opset = graph.opset;
+    part_.adapts = graph.adapts;
     part_.inputs = partition.inputs;
     part_.outputs = partition.outputs;
     if (!partition.overlaps) return;
@@ -438,6 +439,12 @@ Result<cnn::Graph> extract(const cnn::Graph& graph, const Plan& plan, const Part
     return Error{ErrorKind::invalid,
                  fmt::format("plan '{}' was made for another graph than '{}': plan it again",
                              plan.id().text, graph.name)};
+  }
+  if (graph.adapts && partition.kind == Kind::tile &&
+      (partition.overlaps || cell_of(partition).columns.size() > 0)) {
+    return invalid(
+        "grids of tiles and the reuse of overlaps need an input of one shape, but this model takes "
+        "each image's proportions; set 'resize: letterbox' in its YAML file");
   }
   const Partition floats = with_float_maps(graph, partition);
   HYPS_TRY(cnn::Graph part, Extraction(graph, plan, floats, 1).run());

@@ -129,6 +129,9 @@ class Builder {
   // Answers that weights give, which are not read where they are packed already.
   bool decide(const std::function<bool()>& decision) { return constants_.decide(decision); }
 
+  // An emitter calls this before constants that only some shapes of its map need.
+  void qualify_constants(std::string_view which) { constants_.qualify(which); }
+
   void add(const std::vector<PieceDraft>& pieces);
   // `what` names the step to people who profile.
   void add(std::unique_ptr<Step> step, std::span<const BufferId> buffers, const std::string& what);

@@ -1,5 +1,7 @@
 #include "common/model/engine/executor/constants.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstring>
 
@@ -17,7 +19,11 @@ constexpr std::size_t kSharedBytes = 4096;
 
 }  // namespace
 
-Constants::Constants(const Packing& packing) : ready_(packing.ready), shared_(packing.shared) {
+Constants::Constants(const Packing& packing, bool are_copied)
+    : ready_(packing.ready),
+      shared_(packing.shared),
+      known_(packing.known),
+      are_copied_(are_copied) {
   if (ready_ != nullptr || packing.file.empty()) return;
   writer_ = std::make_unique<PackedWriter>(packing.file, packing.key);
   if (shared_ != nullptr && shared_->ready == nullptr) {
@@ -84,7 +90,20 @@ void Constants::append(std::uint64_t kind, std::span<const std::byte> bytes, boo
   if (!status) throw PackingFailed(status.error());
 }
 
+bool Constants::take_known(std::uint64_t kind, std::size_t bytes) {
+  if (known_ == nullptr) return false;
+  qualify(fmt::format(" {} {}", kind, bytes));
+  origins_.push_back(origin_);
+  if (!is_adapted()) return false;
+  const auto found = known_->by_origin.find(origin_);
+  const bool is_known = found != known_->by_origin.end();
+  if (is_known) in_memory_.push_back(found->second);
+  has_reread_ |= !is_known;
+  return is_known;
+}
+
 std::size_t Constants::add(std::uint64_t kind, std::size_t bytes, const Fill& fill) {
+  if (take_known(kind, bytes)) return count_++;
   if (ready_ != nullptr) return take(kind, bytes);
   if (writer_ != nullptr) {
     if (scratch_.size() < bytes) {
@@ -103,6 +122,7 @@ std::size_t Constants::add(std::uint64_t kind, std::size_t bytes, const Fill& fi
 }
 
 std::size_t Constants::keep(std::uint64_t kind, const Blob& source) {
+  if (take_known(kind, source.size())) return count_++;
   if (ready_ != nullptr) return take(kind, source.size());
   if (writer_ != nullptr) {
     append(kind, source.bytes(), true);
@@ -118,11 +138,22 @@ bool Constants::decide(const std::function<bool()>& decision) {
     decided = decision();
     *to = std::byte{*decided};
   });
-  return decided ? *decided : *ready_->constants()[number].bytes.data() != std::byte{0};
+  if (decided) return *decided;
+  return *(ready_ != nullptr ? ready_->constants() : in_memory_)[number].bytes.data() !=
+         std::byte{0};
 }
 
 std::vector<PackedFile::Constant> Constants::finish() {
-  if (ready_ == nullptr && writer_ == nullptr) return std::move(in_memory_);
+  const bool has_file = ready_ != nullptr || writer_ != nullptr;
+  auto all = has_file ? finish_files() : std::move(in_memory_);
+  if (known_ == nullptr || is_adapted() || (!has_file && are_copied_)) return all;
+  for (std::size_t number = 0; number < all.size(); ++number)
+    known_->by_origin[origins_[number]] = all[number];
+  known_->files = files();
+  return all;
+}
+
+std::vector<PackedFile::Constant> Constants::finish_files() {
   const auto finished = [](PackedWriter& writer) {
     auto packed = writer.finish();
     if (!packed) throw PackingFailed(packed.error());
@@ -140,6 +171,7 @@ std::vector<PackedFile::Constant> Constants::finish() {
 }
 
 std::vector<std::shared_ptr<const PackedFile>> Constants::files() const {
+  if (is_adapted()) return known_->files;
   if (ready_ == nullptr) return {};
   if (shared_ones_.empty()) return {ready_};
   return {ready_, shared_->ready};

@@ -8,6 +8,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -27,12 +29,20 @@ class PackingFailed : public std::exception {
   Error error_;
 };
 
+// The packed constants of a graph that adapts (README.md, "Graphs that adapt").
+struct KnownConstants {
+  std::map<Digest, PackedFile::Constant> by_origin;
+  std::vector<std::shared_ptr<const PackedFile>> files;
+  std::map<std::string, Digest> sources;  // The digests of the graph's own weights.
+};
+
 class Constants {
  public:
   using Fill = std::function<void(std::byte*)>;
 
-  // Throws PackingFailed, as all methods do.
-  explicit Constants(const Packing& packing);
+  // Throws PackingFailed, as all methods do. If the kernels keep their own copies, constants in
+  // memory do not become known, because they would stay beside those.
+  explicit Constants(const Packing& packing, bool are_copied = false);
 
   // One more constant, numbered from 0 in the order of the calls. `fill` writes all of its bytes,
   // or is not called where a former compile() did. `kind` says what it is; where the former one
@@ -40,6 +50,12 @@ class Constants {
   std::size_t add(std::uint64_t kind, std::size_t bytes, const Fill& fill);
   // One that is there as it is wanted.
   std::size_t keep(std::uint64_t kind, const Blob& source);
+
+  // Says what the next constants are made from. With their kinds and sizes, that identifies them.
+  void begin(std::string_view origin) { origin_ = digest_of(origin); }
+  void qualify(std::string_view more) { begin(origin_.hex().append(more)); }
+  // Whether a known graph's weights have been read again since the last call.
+  bool has_reread() { return std::exchange(has_reread_, false); }
 
   // What depends on the graph's constants and is asked while it is compiled: kept like one.
   bool decide(const std::function<bool()>& decision);
@@ -59,6 +75,9 @@ class Constants {
     std::uint64_t number = 0;  // there
     Digest digest;
   };
+  [[nodiscard]] bool is_adapted() const { return known_ != nullptr && !known_->sources.empty(); }
+  std::vector<PackedFile::Constant> finish_files();
+  bool take_known(std::uint64_t kind, std::size_t bytes);
   std::size_t take(std::uint64_t kind, std::size_t bytes);
   [[nodiscard]] bool take_shared(const PackedFile::Constant& own, std::uint64_t kind,
                                  std::size_t bytes);
@@ -76,6 +95,12 @@ class Constants {
   std::unique_ptr<PackedWriter> shared_writer_;     // of the first graph
   std::map<std::size_t, std::size_t> shared_ones_;  // number here → there
   std::size_t next_shared_ = 0;                     // there
+
+  std::shared_ptr<KnownConstants> known_;
+  bool are_copied_;
+  Digest origin_;
+  std::vector<Digest> origins_;  // By number.
+  bool has_reread_ = false;
 };
 
 }  // namespace hyps::engine

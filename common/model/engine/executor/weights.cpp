@@ -75,14 +75,14 @@ Weights::Weights(std::vector<PackedFile::Constant> constants,
     bytes_ += used;
     largest_bytes_ = std::max(largest_bytes_, states_[number].floats ? used + filed : used);
   }
-  if (files_.empty()) {
-    for (auto& constant : constants_) constant.digest = digest_of(constant.bytes.bytes());
-    return;
+  for (auto& constant : constants_) {
+    if (constant.file.empty()) constant.digest = digest_of(constant.bytes.bytes());
   }
+  if (files_.empty()) return;
   seen_ = sightings();
   for (const std::size_t number : order) {
     Constant& state = states_[number];
-    if (state.uses++ > 0) continue;
+    if (state.uses++ > 0 || constants_[number].file.empty()) continue;
     state.pages = whole_pages(constants_[number].bytes.bytes());
     if (state.pages.empty()) continue;
     streamable_bytes_ += state.floats ? state.floats->place().size() : state.pages.size();

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "common/model/engine/adaptive.hpp"
 #include "common/model/engine/arithmetic.hpp"
 #include "common/model/engine/executor/executable.hpp"
 #include "common/model/engine/fp16/emitter.hpp"
@@ -19,6 +20,7 @@
 #include "common/model/engine/xnnpack/kernels.hpp"
 
 #if defined(__aarch64__)
+#include <fmt/ranges.h>
 #include <sys/auxv.h>
 #endif
 
@@ -80,16 +82,20 @@ void emit_group(Builder& builder, const Group& group, bool xnnpack) {
   }
 }
 
-// Weights that were packed to a file are needed no more.
-void give_back_sources(const cnn::Graph& graph, const Group& group) {
-  const auto give_back_of = [&](const Operation& operation) {
-    for (const auto& name : operation.inputs) {
-      const auto weight = graph.weights.find(name);
-      if (weight != graph.weights.end()) give_back(weight->second.data.bytes());
-    }
-  };
-  give_back_of(group.head);
-  for (const auto& operation : group.absorbed) give_back_of(operation);
+// The names of the weights that a group's constants are made from.
+std::vector<std::string> sources_of(const cnn::Graph& graph, const Group& group) {
+  std::vector<std::string> names = group.head.inputs;
+  for (const auto& operation : group.absorbed)
+    names.insert(names.end(), operation.inputs.begin(), operation.inputs.end());
+  std::erase_if(names, [&](const std::string& name) { return !graph.is_weight(name); });
+  return names;
+}
+
+// A worn card may have changed a weight since it was verified.
+Status verify_source(const KnownConstants& known, const std::string& name, const Blob& weight) {
+  const auto found = known.sources.find(name);
+  if (found == known.sources.end() || found->second == digest_of(weight.bytes())) return {};
+  return Error{ErrorKind::corrupt, "its weights have changed on the disk"};
 }
 
 class OneDnnEngine : public Engine {
@@ -103,6 +109,8 @@ class OneDnnEngine : public Engine {
 
   Result<std::unique_ptr<Executable>> compile(const cnn::Graph& graph,
                                               const Packing& packing) override {
+    if (graph.adapts)
+      return compile_adaptive(std::make_unique<OneDnnEngine>(*this), graph, packing);
     if (ends_in_measured(graph)) return compile_measured(*this, graph, packing);
     const OneThread one_thread;
     try {
@@ -114,7 +122,7 @@ class OneDnnEngine : public Engine {
         attentions = take_attentions(graph, program);
         program = fuse(graph, std::move(program), residuals);
       }
-      Constants constants(packing);
+      Constants constants(packing, xnnpack_);
       Builder builder(graph, engine_, shared_->cores.lanes(), find_joins(graph, program),
                       constants);
       IntegerEmitter integers(builder, program);
@@ -122,6 +130,8 @@ class OneDnnEngine : public Engine {
       if (fp16_ && graph.precision == cnn::Precision::fp16) halves.emplace(builder, program);
       for (const auto& group : program) {
         builder.label = graph.nodes[group.head.node].name;
+        const std::vector<std::string> sources = sources_of(graph, group);
+        constants.begin(fmt::format("{} {}", builder.label, fmt::join(sources, " ")));
         if (const auto attention = attentions.find(group.head.node);
             attention != attentions.end()) {
           emit_attention(builder, attention->second);
@@ -129,8 +139,14 @@ class OneDnnEngine : public Engine {
         }
         const bool is_emitted = (halves && halves->emit(group)) || integers.emit(group);
         if (!is_emitted) emit_group(builder, group, xnnpack_);
-        if (constants.goes_to_file()) give_back_sources(graph, group);
+        const bool has_reread = constants.has_reread();
+        for (const std::string& name : sources) {
+          const Blob& weight = graph.weights.at(name).data;
+          if (has_reread) HYPS_CHECK(verify_source(*packing.known, name, weight));
+          if (has_reread || constants.goes_to_file()) give_back(weight.bytes());
+        }
       }
+      constants.begin("");
       builder.keep_outputs();
       return std::unique_ptr<Executable>(std::make_unique<OneDnnExecutable>(
           graph, std::move(builder), constants, shared_, options_.after_step));

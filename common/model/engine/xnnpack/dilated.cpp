@@ -64,6 +64,7 @@ void add_tap(Builder& builder, const Group& group, const Tap& tap, const Place& 
   const Place inputs = rectangle(x);
   const Place products = rectangle(y);
   add_copy(builder, dims_of(inputs.desc), addressing_of(inputs), from);
+  builder.qualify_constants(std::to_string(tap.index));
   const auto weights = [&] { return weights_of(builder, group, tap); };
   if (!add_direct_pointwise(builder, inputs, products, weights)) {
     const Desc matrix = plain_desc({dims_of(y.desc)[1], dims_of(x.desc)[1]});
