@@ -75,6 +75,8 @@ Result<bundle::Stage> read_stage(const std::filesystem::path& folder,
   if (spec.precision == "fp16") stage.graph.precision = cnn::Precision::fp16;
   bundle::Extras& extras = stage.extras;
   extras.spec = spec;
+  HYPS_TRY(const image::Preprocess settings, bundle::preprocess_of(stage.graph, extras));
+  stage.graph.adapts = settings.max_size > 0;
   HYPS_TRY(extras.fast, bundle::read_fast(folder, spec, stage.graph));
   std::error_code absent;
   extras.separate_weights = std::filesystem::exists(folder / "weights.bin.1", absent);

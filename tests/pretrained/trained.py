@@ -16,6 +16,7 @@ from libraries import Answer
 from local_cluster import Cluster, local_cluster
 from measures import Figure
 from photos import ASSETS, Photo, by_shape, coco
+from PIL import Image
 
 DETR = "facebook/detr-resnet-50"
 # DETR numbers its classes as COCO's paper does, which has eleven more than the labels.
@@ -54,17 +55,26 @@ def measure(cluster: Cluster, model: Model, sample: Sample) -> list[Figure]:
 
 
 def time_over_fixed_shape(cluster: Cluster, source: str, sample: Sample) -> float:
-    """Divides the default deployment's time by that of networks with the library's own shapes."""
+    """Divides the default deployment's time by that of networks with the library's own shapes.
+
+    A strip precedes each photo, so the default deployment has to change its shape every time.
+    """
+    strip = cluster.home / "strip.png"
+    Image.new("RGB", (400, 20)).save(strip)
     settings = cluster.home / "fixed.yaml"
     settings.write_text("resize: stretch\n")
     paths: dict[str, Path] = {}
     for photo, answer in zip(sample.photos, sample.answers):
         paths.setdefault("x".join(map(str, answer["shape"])), photo.path)
-    total = {"default": 0, "fixed": 0}
+
+    def latency(name: str, path: Path) -> float:
+        cluster.infer("default", [strip])
+        return float(cluster.infer(name, [path])[0]["latency_ms"])
+
+    total = {"default": 0.0, "fixed": 0.0}
     for shape, path in list(paths.items())[:TIMED_SHAPES]:
         cluster.deploy("fixed", source, "--preprocess", settings, "--input", shape)
-        rounds = [{name: cluster.infer(name, [path])[0]["latency_ms"] for name in total}
-                  for _ in range(3)]
+        rounds = [{name: latency(name, path) for name in total} for _ in range(3)]
         for name in total:
             total[name] += min(times[name] for times in rounds)
         cluster.run("remove", "fixed")

@@ -38,16 +38,11 @@ Outputs transformers_resnet(const Source& source);
 Outputs timm_resnet(const Source& source);
 Outputs detr(const Source& source);
 
-struct FeatureMap {
-  zoo::Map map;
-  std::int64_t stride = 0;  // In pixels of the input.
-};
-
 // The layers of a ResNet before its pooling.
-FeatureMap transformers_resnet_body(const Source& source, const std::string& prefix,
-                                    const Config& config);
+zoo::Map transformers_resnet_body(const Source& source, const std::string& prefix,
+                                  const Config& config);
 // With `is_dilated`, the last stage keeps the resolution.
-FeatureMap timm_resnet_body(const Source& source, const std::string& prefix, bool is_dilated);
+zoo::Map timm_resnet_body(const Source& source, const std::string& prefix, bool is_dilated);
 bool is_timm_resnet(const std::string& architecture);
 
 }  // namespace hyps::pretrained

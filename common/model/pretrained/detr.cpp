@@ -9,28 +9,6 @@
 namespace hyps::pretrained {
 namespace {
 
-// The first half of a token's channels encodes its row, and the second half its column.
-cnn::Tensor sine_positions(std::int64_t rows, std::int64_t columns, std::int64_t width) {
-  constexpr double kTemperature = 10'000;
-  const std::int64_t half = width / 2;
-  std::vector<float> values;
-  const auto encode = [&](std::int64_t index, std::int64_t count) {
-    const double turn =
-        2 * std::numbers::pi * static_cast<double>(index + 1) / (static_cast<double>(count) + 1e-6);
-    for (std::int64_t i = 0; i < half; i += 2) {
-      const double angle =
-          turn / std::pow(kTemperature, static_cast<double>(i) / static_cast<double>(half));
-      values.push_back(static_cast<float>(std::sin(angle)));
-      values.push_back(static_cast<float>(std::cos(angle)));
-    }
-  };
-  for (std::int64_t cell = 0; cell < rows * columns; ++cell) {
-    encode(cell / columns, rows);
-    encode(cell % columns, columns);
-  }
-  return cnn::Tensor::floats({1, rows * columns, width}, std::move(values));
-}
-
 class Detr {
  public:
   explicit Detr(const Source& source)
@@ -63,7 +41,7 @@ class Detr {
   };
 
   // Transformers 5 writes only backbone_config, which overrides the older keys.
-  FeatureMap backbone(const std::string& prefix) {
+  zoo::Map backbone(const std::string& prefix) {
     const Config& config = s_.config;
     const Config own = config.section("backbone_config");
     if (config.has("backbone_config")) {
@@ -83,8 +61,8 @@ class Detr {
     return transformers_resnet_body(s_, prefix, own);
   }
 
-  FeatureMap timm_backbone(const std::string& prefix, const Config& named, const Config& arguments,
-                           std::int64_t usual_stride) {
+  zoo::Map timm_backbone(const std::string& prefix, const Config& named, const Config& arguments,
+                         std::int64_t usual_stride) {
     const std::string name = named.text("backbone", "resnet50");
     if (!is_timm_resnet(name.substr(0, name.find('.')))) named.refuse("backbone");
     arguments.require_last("out_indices", {4, -1});
@@ -97,15 +75,44 @@ class Detr {
     return timm_resnet_body(s_, prefix, stride == 16);
   }
 
-  Sequence encode(const FeatureMap& features) {
-    const zoo::Map projected =
-        b_.conv("model.input_projection", features.map, zoo::Conv{.channels = width_});
-    const auto cells = [&](std::int64_t pixels) {
-      return (pixels + features.stride - 1) / features.stride;
+  // The first half of a token's channels encodes its row, and the second half its column. They are
+  // computed from the feature map, because its shape follows the image's.
+  zoo::Map sine_positions(const std::string& name, const zoo::Map& map) {
+    constexpr double kTemperature = 10'000;
+    const auto constant = [&](const char* part, std::vector<float> values) {
+      return b_.tensor(name + part, cnn::Tensor::floats({1, std::ssize(values), 1, 1}, values));
     };
-    Sequence x{b_.tokens("model.tokens", projected),
-               b_.tensor("model.positions",
-                         sine_positions(cells(s_.input[2]), cells(s_.input[3]), width_))};
+    const auto width = static_cast<std::size_t>(width_);
+    const std::size_t half = width / 2;
+    std::vector<float> by_row(width);
+    std::vector<float> by_column(width);
+    std::vector<float> phases(width);  // They make every second sine a cosine.
+    for (std::size_t i = 0; i < half; ++i) {
+      const double exponent = static_cast<double>(i - i % 2) / static_cast<double>(half);
+      by_row[i] = by_column[half + i] =
+          static_cast<float>(2 * std::numbers::pi / std::pow(kTemperature, exponent));
+      phases[i] = phases[half + i] = i % 2 == 0 ? 0 : std::numbers::pi_v<float> / 2;
+    }
+    const zoo::Map zeros = b_.scale(name + ".zeros", b_.slice(name + ".cells", map, 1, 0, 1), 0);
+    const zoo::Map ones = b_.add(name + ".ones", zeros, constant(".one", {1}));
+    const auto angles = [&](const std::string& at, std::int64_t axis, const zoo::Map& frequencies) {
+      const zoo::Map along = b_.tensor(at + ".axis", cnn::Tensor::integers({1}, {axis}));
+      const zoo::Map index = b_.apply("CumSum", at + ".index", {ones, along});
+      const zoo::Map count = b_.apply("ReduceMax", at + ".count", {index});
+      return b_.multiply(at, frequencies, b_.apply("Div", at + ".share", {index, count}));
+    };
+    const zoo::Map rows = angles(name + ".rows", 2, constant(".by_row", by_row));
+    const zoo::Map columns = angles(name + ".columns", 3, constant(".by_column", by_column));
+    const zoo::Map sum = b_.add(name + ".angles", b_.add(name + ".both", rows, columns),
+                                constant(".phases", phases));
+    return b_.tokens(name, {b_.apply("Sin", name + ".sines", {sum}).name, width_});
+  }
+
+  Sequence encode(const zoo::Map& features) {
+    const zoo::Map projected =
+        b_.conv("model.input_projection", features, zoo::Conv{.channels = width_});
+    const zoo::Map positions = sine_positions("model.positions", projected);
+    Sequence x{b_.tokens("model.tokens", projected), positions};
     const std::int64_t heads = s_.config.heads("encoder_attention_heads", 8, width_);
     for (std::int64_t i = 0; i < s_.config.count("encoder_layers", 6); ++i) {
       const std::string at = fmt::format("model.encoder.layers.{}.", i);

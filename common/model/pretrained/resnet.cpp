@@ -82,13 +82,11 @@ Map timm_block(const Source& s, const std::string& at, const Map& x, std::int64_
 
 }  // namespace
 
-FeatureMap transformers_resnet_body(const Source& s, const std::string& prefix,
-                                    const Config& config) {
+Map transformers_resnet_body(const Source& s, const std::string& prefix, const Config& config) {
   config.choice("hidden_act", {"relu"});
   const bool is_basic = config.choice("layer_type", {"bottleneck", "basic"}) == "basic";
   const bool strides_first = is_basic || config.flag("downsample_in_bottleneck", false);
-  FeatureMap x{
-      add_stem(s, prefix + "embedder.", {transformers_unit(prefix + "embedder.embedder", 2)}), 4};
+  Map x = add_stem(s, prefix + "embedder.", {transformers_unit(prefix + "embedder.embedder", 2)});
   const auto name = [&](int stage, int block) {
     return fmt::format("{}encoder.stages.{}.layers.{}.", prefix, stage, block);
   };
@@ -99,17 +97,15 @@ FeatureMap transformers_resnet_body(const Source& s, const std::string& prefix,
   int stage = 0;
   for (; stage < kMaxStages && exists(stage, 0); ++stage) {
     std::int64_t stride = stage > 0 || config.flag("downsample_in_first_stage", false) ? 2 : 1;
-    x.stride *= stride;
     for (int block = 0; exists(stage, block); ++block, stride = 1) {
       const std::string at = name(stage, block);
       std::vector units{transformers_unit(at + "layer.0"), transformers_unit(at + "layer.1")};
       if (!is_basic) units.push_back(transformers_unit(at + "layer.2"));
       units[strides_first ? 0 : 1].stride = stride;
-      const Map branch = add_units(s, units, x.map);
-      const bool projects = stride > 1 || branch.channels != x.map.channels;
-      x.map = add_sum(
-          s, at, branch,
-          projects ? add_unit(s, transformers_unit(at + "shortcut", stride), x.map) : x.map);
+      const Map branch = add_units(s, units, x);
+      const bool projects = stride > 1 || branch.channels != x.channels;
+      x = add_sum(s, at, branch,
+                  projects ? add_unit(s, transformers_unit(at + "shortcut", stride), x) : x);
     }
   }
   if (s.class_name.starts_with("Detr")) {  // A backbone may end before its last stage.
@@ -121,7 +117,7 @@ FeatureMap transformers_resnet_body(const Source& s, const std::string& prefix,
 
 Outputs transformers_resnet(const Source& s) {
   const char* prefix = s.weights.has("embedder.embedder.convolution.weight") ? "" : "resnet.";
-  const Map x = add_pool(s, transformers_resnet_body(s, prefix, s.config).map);
+  const Map x = add_pool(s, transformers_resnet_body(s, prefix, s.config));
   return {s.classifies() ? s.output("logits", s.classifier("classifier.1", x))
                          : s.output("pooler_output", x)};
 }
@@ -132,7 +128,7 @@ bool is_timm_resnet(const std::string& architecture) {
                           std::regex(R"(resnet\d+[cdst]?|wide_resnet\d+_2|resnext\d+d?_\d+x\d+d)"));
 }
 
-FeatureMap timm_resnet_body(const Source& s, const std::string& prefix, bool is_dilated) {
+Map timm_resnet_body(const Source& s, const std::string& prefix, bool is_dilated) {
   const std::string stem = prefix + "conv1";
   const std::vector<Unit> plain{{stem, prefix + "bn1", 2}};
   const std::vector<Unit> deep{
@@ -145,7 +141,7 @@ FeatureMap timm_resnet_body(const Source& s, const std::string& prefix, bool is_
     for (int block = 1; s.weights.has(name(block) + "conv1.weight"); ++block)
       x = timm_block(s, name(block), x, 1, dilation, dilation);
   }
-  return {x, is_dilated ? 16 : 32};
+  return x;
 }
 
 Outputs timm_resnet(const Source& s) {
@@ -156,7 +152,7 @@ Outputs timm_resnet(const Source& s) {
       "model_args", {"global_pool", "num_classes", "in_chans", "layers", "channels", "drop_rate",
                      "drop_path_rate", "drop_block_rate", "zero_init_last"});
   s.weights.rename({{"timm_model.", ""}});  // Transformers wraps the model.
-  const Map x = add_pool(s, timm_resnet_body(s, "", /*is_dilated=*/false).map);
+  const Map x = add_pool(s, timm_resnet_body(s, "", /*is_dilated=*/false));
   return {s.weights.has("fc.weight") ? s.output("logits", s.classifier("fc", x))
                                      : s.output("pooler_output", x)};
 }

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "common/vision/image/kinds.hpp"
+#include "common/vision/image/own_shape.hpp"
 
 namespace hyps::image {
 namespace {
@@ -104,6 +105,8 @@ Result<Target> target_of(const cnn::Value& input, const Preprocess& settings) {
           fmt::format("mean and deviation need 1 or {} numbers, not {}", given, list->size()));
     }
   }
+  if (settings.max_size > 0 && (takes_integers || settings.channels_last))
+    return misfit("the key max_size needs a float32 input in nchw");
   const auto all_are = [](const std::vector<float>& values, float wanted) {
     return std::count(values.begin(), values.end(), wanted) == std::ssize(values);
   };
@@ -117,6 +120,11 @@ Result<Target> target_of(const cnn::Value& input, const Preprocess& settings) {
 }
 
 Result<Fit> fit_of(const Size& picture, const Preprocess& settings, const Target& target) {
+  if (settings.max_size > 0) {
+    const auto [size, is_transposed] = own_shape(picture, settings, {target.width, target.height});
+    return Fit{side_of(picture.width, size.width, size.width, settings),
+               side_of(picture.height, size.height, size.height, settings), is_transposed};
+  }
   const Size becomes = resized(picture, settings, target);
   const bool fits =
       settings.resize == Preprocess::Resize::letterbox ||
@@ -163,14 +171,16 @@ Placement placement_in(int width, int height, const Preprocess& settings, const 
   const auto scale = [](const Side& side) {
     return static_cast<float>(side.axis.source) / static_cast<float>(side.axis.target);
   };
+  const Size filled = settings.max_size > 0 ? Size{fit->x.axis.count, fit->y.axis.count}
+                                            : Size{target->width, target->height};
   return {.width = static_cast<float>(width),
           .height = static_cast<float>(height),
           .left = offset(fit->x),
           .top = offset(fit->y),
           .across = scale(fit->x),
           .down = scale(fit->y),
-          .input_width = static_cast<float>(target->width),
-          .input_height = static_cast<float>(target->height)};
+          .input_width = static_cast<float>(filled.width),
+          .input_height = static_cast<float>(filled.height)};
 }
 
 }  // namespace hyps::image

@@ -25,6 +25,7 @@ struct Side {
 struct Fit {
   Side x;
   Side y;
+  bool is_transposed = false;  // As in OwnShape.
 };
 // Of a picture as it is seen. Errors: invalid, if it does not become as large as the target.
 Result<Fit> fit_of(const Size& picture, const Preprocess& settings, const Target& target);

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/model/cnn/canvas.hpp"
 #include "common/vision/image/decoders.hpp"
 #include "common/vision/image/exif.hpp"
 #include "common/vision/image/fit.hpp"
@@ -119,7 +120,10 @@ class Preparation {
       fit.x.axis.source = upright(stored, turn).width;
       fit.y.axis.source = upright(stored, turn).height;
     }
-    if (!part.empty()) {
+    if (settings.max_size > 0) {
+      target.height = fit.y.axis.count;
+      target.width = fit.x.axis.count;
+    } else if (!part.empty()) {
       fit.y = within(fit.y, part.at(0));
       fit.x = within(fit.x, part.at(1));
       target.height = part[0].size();
@@ -136,12 +140,17 @@ class Preparation {
   }
 
   // REQUIRES: all rows were added.
-  cnn::Tensor take(cnn::DType type, const cnn::Shape& shape) {
+  cnn::Tensor take(const cnn::Value& input, const cnn::Region& part = {}) {
+    const cnn::DType type = input.type;
     const Pixels pixels = turned(resizer_.take(), turn_);
     const auto normalise = type == cnn::DType::f32   ? normalised<float>
                            : type == cnn::DType::i32 ? normalised<std::int32_t>
                                                      : normalised<std::uint8_t>;
-    return {type, shape, normalise(pixels, fit_, target_, settings_)};
+    cnn::Tensor tensor{type, input.shape, normalise(pixels, fit_, target_, settings_)};
+    if (settings_.channels_last) return tensor;
+    tensor.shape = {1, target_.channels, target_.height, target_.width};
+    if (settings_.max_size == 0) return tensor;
+    return cnn::crop(cnn::on_canvas(tensor, input.shape, fit_.is_transposed), part);
   }
 
  private:
@@ -178,7 +187,7 @@ Result<cnn::Tensor> preprocess(const Image& image, const Preprocess& settings,
   for (std::int64_t y = 0; y < image.height; ++y) {
     preparation.add(image.rgb.data() + y * stride);
   }
-  return preparation.take(input.type, input.shape);
+  return preparation.take(input);
 }
 
 Result<Prepared> prepare(Decoder& decoder, int orientation, const Preprocess& settings,
@@ -189,10 +198,7 @@ Result<Prepared> prepare(Decoder& decoder, int orientation, const Preprocess& se
            Preparation::of(stored, orientation, settings, input, part, &decoder));
   HYPS_CHECK(read_within({most_bytes, preparation.held_bytes()}, decoder,
                          [&](const std::uint8_t* row) { preparation.add(row); }));
-  cnn::Shape shape = input.shape;
-  for (std::size_t i = 0; i < part.size(); ++i) shape[2 + i] = part[i].size();
-  return Prepared{preparation.take(input.type, shape),
-                  placed(stored, orientation, settings, input)};
+  return Prepared{preparation.take(input, part), placed(stored, orientation, settings, input)};
 }
 
 Result<Prepared> preprocess(const Blob& file, const Preprocess& settings, const cnn::Value& input,

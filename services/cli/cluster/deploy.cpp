@@ -55,6 +55,7 @@ Result<Model> load_for_deployment(const DeployOptions& options,
   HYPS_CHECK(onnx::save_rounded(std::move(model.graph), model.file));
   HYPS_TRY(model.graph, onnx::load_keeping_fp16(model.file));
   model.graph.precision = precision;
+  model.graph.adapts = model.preprocess.max_size > 0;
   return model;
 }
 

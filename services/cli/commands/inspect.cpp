@@ -109,10 +109,6 @@ Result<Inspection> inspect_model(const ModelFiles& files) {
   for (const auto& part : plan.partitions)
     found.memory_bytes = std::max(found.memory_bytes, part.memory_bytes());
   if (!model.guessed.empty()) found.warnings.emplace_back(guess_notice(model));
-  if (model.inherited.contains("resize") && model.transformers.model_type == "detr")
-    found.warnings.emplace_back(
-        "hyps stretches each image to the input, whereas Transformers keeps its proportions; "
-        "choose a shape like your images' with --input");
   if (!model.preprocess.is_known) found.warnings.push_back(unknown_preprocessing_notice());
   return found;
 }

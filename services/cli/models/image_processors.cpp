@@ -204,6 +204,7 @@ void resize_without_crop(const hf::Processor& processor, const std::string& name
                       {"place", "corner"},
                       {"pad", files.major_version >= 5 ? "0" : "128"}};
   }
+  if (files.max_side > 0) letterbox(input, "corner", "down", files);
 }
 
 void read_geometry(const hf::Processor& processor, const std::string& name,

@@ -111,6 +111,9 @@ Status read_reading(const answer::StatedKeys& stated, Model& model) {
   usual.upright = true;
   usual.scales_jpeg = model.is_fast;
   HYPS_TRY(model.preprocess, image::parse_preprocess(yaml, usual));
+  model.graph.adapts = model.preprocess.max_size > 0;
+  if (model.graph.adapts && !model.transformers.geometry.contains("max_size"))
+    return invalid("the key max_size needs a DETR that hyps builds, and no key resize or size");
   model.turns_unasked = model.preprocess.upright && !as_stored.upright;
   if (model.preprocess.resize == image::Preprocess::Resize::stretch && !model.preprocess.size)
     model.preprocess.size = 0;

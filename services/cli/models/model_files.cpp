@@ -16,6 +16,7 @@
 #include "common/model/onnx/metadata.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/vision/answer/labels.hpp"
+#include "common/vision/answer/stated_keys.hpp"
 #include "common/vision/image/kinds.hpp"
 #include "common/vision/image/payload.hpp"
 #include "common/vision/image/yaml.hpp"
@@ -134,6 +135,11 @@ Status build_from_safetensors(Model& model) {
   const onnx::GivenInputs given = std::exchange(model.given, {});
   if (!given.constants.empty() || given.shapes.size() > given.shapes.count("pixel_values"))
     return invalid("its only input is the image, pixel_values; give --input only a shape");
+  HYPS_TRY(const answer::StatedKeys stated, answer::stated_keys(model.yaml));
+  if (model.transformers.model_type == "detr" && model.transformers.max_side > 0 &&
+      model.kind.empty() && stated.kind.empty() && !stated.names.contains("resize") &&
+      !stated.names.contains("size"))
+    model.transformers.keep_proportions();
   cnn::Shape shape = given.shapes.empty() ? given.shape : given.shapes.begin()->second;
   if (shape.empty())
     shape = model.transformers.shape_of({.name = "", .shape = {1, 3, -1, -1}}).value_or(shape);

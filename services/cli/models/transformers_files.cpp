@@ -14,6 +14,7 @@
 #include "common/base/printable.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/answer/stated_keys.hpp"
+#include "common/vision/image/own_shape.hpp"
 #include "services/cli/models/image_processors.hpp"
 #include "services/cli/models/processor_classes.hpp"
 
@@ -141,6 +142,13 @@ Json json_beside(const std::filesystem::path& model, const char* name) {
 
 }  // namespace
 
+void TransformersFiles::keep_proportions() {
+  geometry = {{"resize", "shorter_side"},
+              {"size", std::to_string(height)},
+              {"max_size", std::to_string(max_side)}};
+  width = max_side + image::kSpareColumns;
+}
+
 bool TransformersFiles::apply_to(const std::vector<cnn::Value>& inputs) const {
   return inputs.size() == 1 && inputs[0].type == cnn::DType::f32 && inputs[0].shape.size() == 4 &&
          inputs[0].shape[1] == channels;
@@ -169,7 +177,7 @@ TransformersFiles::Keys TransformersFiles::geometry_for(const cnn::Shape& input)
   const double factor = std::max(static_cast<double>(input[2]) / static_cast<double>(height),
                                  static_cast<double>(input[3]) / static_cast<double>(width));
   Keys keys = geometry;
-  keys["size"] = std::to_string(static_cast<std::int64_t>(side * factor));
+  keys.emplace("size", std::to_string(static_cast<std::int64_t>(side * factor)));
   return keys;
 }
 

@@ -37,6 +37,9 @@ struct TransformersFiles {
   std::string model_type;
   long major_version = 0;
 
+  // For a network that can adapt to each image's shape. The others get a letterbox.
+  // REQUIRES: max_side is positive.
+  void keep_proportions();
   // Whether the only input is an image as these libraries make it.
   [[nodiscard]] bool apply_to(const std::vector<cnn::Value>& inputs) const;
   // The problems are an error if the files apply, unless the user's YAML takes their place.

@@ -80,6 +80,11 @@ Status Network::read(const std::filesystem::path& bundle, const std::string& kin
     return Error{ErrorKind::unsupported, "an accelerator needs a model that takes one image"};
   }
   if (!settings.is_known) return image::unknown_preprocessing();
+  if (settings.max_size > 0) {
+    return Error{ErrorKind::unsupported,
+                 "an accelerator needs an input of one shape; set 'resize: letterbox' in the "
+                 "model's YAML file"};
+  }
   formats = formats_for(settings, inputs[0]);
   return {};
 }
