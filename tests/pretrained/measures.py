@@ -55,7 +55,8 @@ def mean_precision(results: list[Answer], photos: list[Photo], ids: Sequence[int
         for number, corners in photo.objects:
             labels[ids[number]].append(Box(1, photo.path.name, corners))
         for one in result["detections"]:
-            found[one["id"]].append(Box(one["score"], photo.path.name, one["box"]))
+            corners = np.clip(one["box"], 0, photo.size * 2).tolist()  # As hyps does.
+            found[one["id"]].append(Box(one["score"], photo.path.name, corners))
     return map_of(found, labels)
 
 
