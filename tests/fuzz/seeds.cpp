@@ -298,6 +298,10 @@ void write_all(const fs::path& root) {
   add_detectors({root, "detector"});
   add_archives({root, "npz"});
   add_pretrained({root, "pretrained"});
+  Corpus processors(root, "processor");
+  processors.add(R"({"image_processor_type":"BitImageProcessor","size":{"shortest_edge":256}})");
+  processors.add(R"({"size":{"max_height":8,"max_width":8},"do_pad":true,"pad_size":[8,8]})");
+  processors.add(R"({"input_size":[3,8,8],"crop_pct":0.9,"crop_mode":"border","mean":[0.5]})");
   add_forms({root, "form"});
   add_tensor_requests({root, "kserve"});
   add_actions({root, "action"});
