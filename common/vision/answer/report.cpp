@@ -16,8 +16,8 @@
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/answer/masks.hpp"
 #include "common/vision/answer/not_finite.hpp"
-#include "common/vision/answer/portable_math.hpp"
 #include "common/vision/types/codec.hpp"
+#include "common/vision/types/portable_math.hpp"
 
 namespace hyps::answer {
 namespace {

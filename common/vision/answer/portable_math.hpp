@@ -1,3 +1,0 @@
-#pragma once
-
-#include "common/vision/types/portable_math.hpp"
