@@ -82,6 +82,7 @@ class Interpolation final : public RowFilter {
     const auto near_end = std::ranges::partition_point(
         offsets, [this](std::uint32_t offset) { return offset + kWord <= source_bytes_; });
     auto at = offsets.begin();
+#pragma GCC unroll 4
     for (; at != near_end; ++at, target += channels) std::memcpy(target, row + *at, kWord);
     for (; at != offsets.end(); ++at, target += channels) std::memcpy(target, row + *at, channels);
   }

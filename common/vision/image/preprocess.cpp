@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <type_traits>
 #include <utility>
 
 #include "common/model/cnn/canvas.hpp"
@@ -27,32 +28,37 @@ std::uint8_t luma_of(const std::uint8_t* rgb) {
 }
 
 // What each of the 256 values becomes in channel c of the result.
-std::array<float, 256> table_of(const Preprocess& settings, std::size_t c) {
+template <typename Element>
+std::array<Element, 256> table_of(const Preprocess& settings, std::size_t c) {
   const double mean = settings.mean[settings.mean.size() == 1 ? 0 : c];
   const double deviation = settings.deviation[settings.deviation.size() == 1 ? 0 : c];
-  std::array<float, 256> table{};
+  std::array<Element, 256> table{};
   for (std::size_t x = 0; x < table.size(); ++x) {
     // Exact product: 8 bits times 24 fit a double, so fused or not gives the same bits.
     const double scaled = static_cast<double>(x) * static_cast<double>(settings.scale);
-    table[x] = static_cast<float>((scaled - mean) / deviation);
+    table[x] = static_cast<Element>((scaled - mean) / deviation);
   }
   return table;
 }
 
-// Writes the whole input: the pixels where the fit places them, and padding around them.
+// Writes the whole input: the pixels where the fit places them, and padding around them. It may
+// take the pixels' memory.
 template <typename Element>
-Blob normalised(const Pixels& pixels, const Fit& fit, const Target& target,
-                const Preprocess& settings) {
+Blob normalised(Pixels& pixels, const Fit& fit, const Target& target, const Preprocess& settings) {
+  // An input of bytes takes the values unchanged, so the pixels themselves may be the input.
+  if (std::is_same_v<Element, std::uint8_t> && settings.channels_last && !settings.bgr &&
+      pixels.width == target.width && pixels.height == target.height) {
+    return Blob::of(std::move(pixels.data));
+  }
   const std::int64_t channels = pixels.channels;
   const std::int64_t plane = target.width * target.height;
   const std::int64_t step = settings.channels_last ? channels : 1;
   const auto count = static_cast<std::size_t>(plane * channels);
   const std::shared_ptr<Element[]> values = std::make_unique_for_overwrite<Element[]>(count);
   for (std::int64_t c = 0; c < channels; ++c) {
-    const std::array<float, 256> table = table_of(settings, static_cast<std::size_t>(c));
+    const auto table = table_of<Element>(settings, static_cast<std::size_t>(c));
     const std::int64_t from = settings.bgr ? 2 - c : c;
-    const auto padding =
-        static_cast<Element>(table[padding_of(settings).at(static_cast<std::size_t>(from))]);
+    const Element padding = table[padding_of(settings).at(static_cast<std::size_t>(from))];
     for (std::int64_t y = 0; y < target.height; ++y) {
       Element* row =
           values.get() + (settings.channels_last ? c : c * plane) + y * target.width * step;
@@ -62,10 +68,11 @@ Blob normalised(const Pixels& pixels, const Fit& fit, const Target& target,
         for (std::int64_t x = 0; x < target.width; ++x) row[x * step] = padding;
       }
       if (!has_pixels) continue;
-      const std::uint8_t* source = pixels.data.data() + inside * pixels.width * channels;
-      for (std::int64_t x = 0, width = pixels.width; x < width; ++x) {
-        row[(fit.x.before + x) * step] = static_cast<Element>(table[source[x * channels + from]]);
-      }
+      const std::uint8_t* source = pixels.data.data() + inside * pixels.width * channels + from;
+      row += fit.x.before * step;
+      const std::int64_t width = pixels.width;
+#pragma GCC unroll 4
+      for (std::int64_t x = 0; x < width; ++x) row[x * step] = table[source[x * channels]];
     }
   }
   return {values, std::as_bytes(std::span(values.get(), count))};
@@ -142,7 +149,7 @@ class Preparation {
   // REQUIRES: all rows were added.
   cnn::Tensor take(const cnn::Value& input, const cnn::Region& part = {}) {
     const cnn::DType type = input.type;
-    const Pixels pixels = turned(resizer_.take(), turn_);
+    Pixels pixels = turned(resizer_.take(), turn_);
     const auto normalise = type == cnn::DType::f32   ? normalised<float>
                            : type == cnn::DType::i32 ? normalised<std::int32_t>
                                                      : normalised<std::uint8_t>;

@@ -35,7 +35,7 @@ void Resizer::add(const std::uint8_t* row) {
   if (finished_ == rows_.size() || source < std::min(rows_[finished_].first, last_row_)) return;
   if (held_.empty()) {
     held_.resize(most_held_ * row_filter_->held_row_bytes());
-    result_.data.resize(rows_.size() * static_cast<std::size_t>(result_.width * result_.channels));
+    result_.data.reserve(rows_.size() * line());
   }
   row_filter_->hold(row, held_row(source));
   while (finished_ < rows_.size() && (rows_[finished_].end() <= added_ || source == last_row_)) {
@@ -47,8 +47,9 @@ void Resizer::finish_row() {
   const Taps& taps = rows_[finished_];
   window_.clear();
   for (std::int64_t y = taps.first; y < taps.end(); ++y) window_.push_back(held_row(y));
-  const std::size_t line = result_.data.size() / rows_.size();
-  row_filter_->combine(window_, taps.weights, result_.data.data() + finished_++ * line);
+  // Growing by one row zeroes it just before it is written, while it is in the cache.
+  result_.data.resize((finished_ + 1) * line());
+  row_filter_->combine(window_, taps.weights, result_.data.data() + finished_++ * line());
 }
 
 }  // namespace hyps::image

@@ -34,6 +34,9 @@ class Resizer {
 
  private:
   [[nodiscard]] std::uint8_t* held_row(std::int64_t source);
+  [[nodiscard]] std::size_t line() const {
+    return static_cast<std::size_t>(result_.width) * static_cast<std::size_t>(result_.channels);
+  }
   void finish_row();
 
   std::int64_t last_row_;                  // Of the source.
