@@ -105,8 +105,8 @@ Taps sampled_taps(const Axis& axis, std::int64_t i, double (*curve)(double), dou
   const double widening = std::max(step, 1.0);
   const double centre = (static_cast<double>(i) + 0.5) * step;
   const auto boundary = [&](double offset) {
-    return std::clamp<std::int64_t>(static_cast<std::int64_t>(centre + offset + 0.5), 0,
-                                    axis.source);
+    const auto pixel = static_cast<std::int64_t>(std::floor(centre + offset + 0.5));
+    return std::clamp<std::int64_t>(pixel, 0, axis.source);
   };
   Taps taps{boundary(-radius * widening), {}};
   std::vector<double> samples(static_cast<std::size_t>(boundary(radius * widening) - taps.first));
@@ -124,6 +124,7 @@ Taps sampled_taps(const Axis& axis, std::int64_t i, double (*curve)(double), dou
 std::vector<Taps> unmirrored_taps(const Axis& axis, Filter filter, Direction direction) {
   const auto each = [&axis](const auto& taps_at, const auto&... arguments) {
     std::vector<Taps> all;
+    all.reserve(static_cast<std::size_t>(axis.count));
     for (std::int64_t i = 0; i < axis.count; ++i) {
       all.push_back(taps_at(axis, axis.first + i, arguments...));
     }
