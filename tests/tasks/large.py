@@ -222,6 +222,11 @@ class Folders(Base):
             self.write(name, '{"size": 64,}')
             self.says("cannot read " + name)
             (self.home / name).unlink()
+        self.write("preprocessor_config.json", "{,}")
+        self.write("m.yaml", "resize: stretch")
+        self.says("set resize, scale, mean and deviation")
+        self.write("m.yaml", "resize: stretch\nmean: 0.5\ndeviation: 0.25")
+        self.assertEqual(self.result()["top"][0]["score"], 0.75)
 
     def test_another_models_files_change_nothing(self):
         self.model(columns(84, CENTRED + SCORES))

@@ -70,7 +70,7 @@ bool runs_step(const Json& is_on, const Json& setting) {
 }
 
 void cannot_apply(const std::string& step, TransformersFiles& files) {
-  files.problems.push_back(fmt::format("hyps cannot apply {} in {}", step, files.processor_file));
+  files.problems.push_back(fmt::format("cannot apply {} in {}", step, files.processor_file));
 }
 
 TransformersFiles::Keys checked_keys(TransformersFiles::Keys keys) {

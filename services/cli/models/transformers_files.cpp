@@ -158,13 +158,16 @@ Status TransformersFiles::check(const std::vector<cnn::Value>& inputs,
                                 const std::string& yaml) const {
   if (problems.empty() || !apply_to(inputs)) return {};
   const auto stated = answer::stated_keys(yaml);
-  for (const char* key : {"resize", "keras", "preprocessing"}) {
-    if (!stated || stated->names.contains(key)) return {};  // A malformed file has its own error.
-  }
+  if (!stated) return {};  // A malformed file has its own error.
+  const auto& keys = stated->names;
+  const bool has_values = !values.empty() || keys.contains("mean") || keys.contains("scale");
+  if (keys.contains("keras") || keys.contains("preprocessing") ||
+      (keys.contains("resize") && has_values))
+    return {};
   return invalid(fmt::format(
-      "{}. To use the model anyway, state its preprocessing with --preprocess, or in its YAML "
-      "file, which must then have the key resize",
-      printable(fmt::format("{}", fmt::join(problems, "; ")))));
+      "{}. To use the model anyway, name a kind with --preprocess, or set {} in its YAML file",
+      printable(fmt::format("{}", fmt::join(problems, "; "))),
+      has_values ? "resize" : "resize, scale, mean and deviation"));
 }
 
 std::optional<cnn::Shape> TransformersFiles::shape_of(const cnn::Value& open) const {
@@ -187,7 +190,7 @@ TransformersFiles read_transformers_files(const std::filesystem::path& model) {
     try {
       use(json_beside(model, name));
     } catch (const std::exception& error) {
-      files.problems.push_back(fmt::format("hyps cannot read {}: {}", name, error.what()));
+      files.problems.push_back(fmt::format("cannot read {}: {}", name, error.what()));
     }
   };
   read(kConfigFile, [&](const Json& json) { read_model_config(json, files); });
