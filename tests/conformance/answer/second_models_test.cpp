@@ -14,9 +14,10 @@ namespace {
 TEST_F(Trained, ReaderReadsRenderedPlates) {
   onnx::GivenInputs given;
   given.shape = {1, 3, 32, 128};
-  const Status loaded =
-      load(onnx::load(assets_ / "crops/en_number_mobile_v2.0_rec_infer.onnx", given), "task: text",
-           parse_labels(std::string(asset("crops/en_dict.txt").text())));
+  // Without antialiasing, which PaddleOCR lacks, it misses the thin hyphen.
+  const Status loaded = load(
+      onnx::load(assets_ / "crops/en_number_mobile_v2.0_rec_infer.onnx", given),
+      "task: text\nfilter: bilinear", parse_labels(std::string(asset("crops/en_dict.txt").text())));
   ASSERT_TRUE(loaded.ok()) << loaded.error().message;
   for (const char* plate : {"AB123", "KXT4477", "7", "HH-ZY998", "Hello world", "5521873964"}) {
     const drawing::TextImage text = drawing::render_text(plate, 40, 1000);

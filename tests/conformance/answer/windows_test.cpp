@@ -28,8 +28,10 @@ std::vector<Box> pedestrians_in(std::string table) {
 }
 
 TEST_F(Trained, WindowsFindMostPeopleInACrowd) {
-  ASSERT_TRUE(
-      load(onnx::load(assets_ / "detectors/yolox_nano.onnx"), "classes: [0]\njpeg: scaled").ok());
+  // The limits below were measured with this decoding and this filter.
+  ASSERT_TRUE(load(onnx::load(assets_ / "detectors/yolox_nano.onnx"),
+                   "classes: [0]\njpeg: scaled\nfilter: bilinear")
+                  .ok());
   const Blob frame = asset("video/mot17-04/000001.jpg");
   const auto people = pedestrians_in(std::string(asset("video/mot17-04/gt.txt").text()));
   ASSERT_EQ(people.size(), 42U);

@@ -121,12 +121,13 @@ TEST_F(SpeedOptions, Int8IsForQuantisedModelsWithoutReplicas) {
               HasSubstr("quantize_static"));
   EXPECT_THAT(hyps({"deploy", cases + ".onnx", "--precision", "int8", "--replicas", "2"}).errors,
               HasSubstr("would be accused"));
-  ASSERT_EQ(hyps({"deploy", cases + ".onnx", "--precision", "int8"}).code, 0);
+  ASSERT_EQ(
+      hyps({"deploy", cases + ".onnx", "--precision", "int8", "--preprocess", "imagenet"}).code, 0);
   EXPECT_THAT(hyps({"get", "models", "-o", "json"}).output, HasSubstr(R"("precision": "int8")"));
-  EXPECT_EQ(
-      json_of(hyps({"infer", star_, "-o", "json"})).at("outputs"),
-      json_of(hyps({"run", cases + ".onnx", "--input", star_, "--precision", "int8", "-o", "json"}))
-          .at("outputs"));
+  EXPECT_EQ(json_of(hyps({"infer", star_, "-o", "json"})).at("outputs"),
+            json_of(hyps({"run", cases + ".onnx", "--input", star_, "--precision", "int8",
+                          "--preprocess", "imagenet", "-o", "json"}))
+                .at("outputs"));
 }
 
 TEST_F(SpeedOptions, AFixedYoloIsDeployedAtAnotherSize) {
@@ -178,9 +179,13 @@ TEST_F(SpeedOptions, FastGivesEachImageItsOwnShapeAndSaysWhatTheWorkersChose) {
   const auto best = [&](const std::vector<std::string>& words) {
     return json_of(hyps(words)).at("detections").at(0);
   };
-  ASSERT_EQ(hyps({"deploy", model, "--fast", "--windows", "2x1"}).code, 0);
+  // The limit below was measured with this decoding and this filter on both sides.
+  const std::string scaled = home_.path() / "scaled.yaml";
+  ASSERT_TRUE(write_file(scaled, "jpeg: scaled\nfilter: bilinear").ok());
+  ASSERT_EQ(hyps({"deploy", model, "--fast", "--windows", "2x1", "--preprocess", scaled}).code, 0);
   EXPECT_THAT(hyps({"describe", "model", "yolox_nano"}).output, HasSubstr("ARITHMETIC"));
-  const auto exact = best({"run", model, "--input", photo, "--windows", "2x1", "-o", "json"});
+  const auto exact = best(
+      {"run", model, "--input", photo, "--windows", "2x1", "--preprocess", scaled, "-o", "json"});
   const auto found = best({"infer", photo, "-o", "json"});
   EXPECT_EQ(found.at("id"), exact.at("id"));
   EXPECT_NE(found.at("score"), exact.at("score"));
