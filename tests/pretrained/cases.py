@@ -8,7 +8,6 @@ import numpy as np
 
 RECORDED = Path(__file__).with_name("cases.json")
 PROCESSORS = Path(__file__).with_name("processors.json")
-PHOTO_SIZES = (203, 150), (97, 171)
 
 
 def values(name, shape):

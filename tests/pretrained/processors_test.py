@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 import numpy as np
-from cases import PHOTO_SIZES, PROCESSORS, photo, samples_of, save
+from cases import PROCESSORS, photo, samples_of, save
 from onnx import TensorProto, helper
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "gateway"))
@@ -27,16 +27,15 @@ def identity():
 class Processors(unittest.TestCase):
     def test_each_processor_matches_its_library(self):
         site = self.enterContext(Installation())
-        for i, size in enumerate(PHOTO_SIZES):
-            (site.home / f"{i}.ppm").write_bytes(b"P6 %d %d 255\n" % size + photo(size).tobytes())
         for name, case in CASES.items():
             files = {file: json.dumps(keys).encode() for file, keys in case["files"].items()}
             folder = save(identity() | files, site.home / name)
-            keeps_proportions = len({tuple(one["shape"]) for one in case["photos"]}) > 1
-            for i, right in enumerate(case["photos"]):
-                with self.subTest(name, photo=i):
-                    shape = ["--input", "x".join(map(str, right["shape"]))] * keeps_proportions
-                    site.hyps("run", folder, f"{i}.ppm", *shape, "--output", "out.npy")
+            for right in case["photos"]:
+                size = tuple(right["size"])
+                with self.subTest(name, size=size):
+                    header = b"P6 %d %d 255\n" % size
+                    (folder / "in.ppm").write_bytes(header + photo(size).tobytes())
+                    site.hyps("run", folder, folder / "in.ppm", "--output", "out.npy")
                     tensor = np.load(site.home / "out.npy")
                     self.assertEqual(list(tensor.shape), right["shape"])
                     # PyTorch's resizing differs from Pillow's by up to 2 of 255 levels.

@@ -11,7 +11,7 @@ from pathlib import Path
 import timm
 import torch
 import transformers as hf
-from cases import PHOTO_SIZES, PROCESSORS, RECORDED, photo, samples_of, shape_of, values
+from cases import PROCESSORS, RECORDED, photo, samples_of, shape_of, values
 from PIL import Image
 from safetensors.numpy import load_file, save_file
 from timm.models._hub import save_for_hf
@@ -138,11 +138,17 @@ def models():
 
 
 def processor_case(folder, prepare):
-    tensors = [prepare(Image.fromarray(photo(size))) for size in PHOTO_SIZES]
+    def tensors_for(*sizes):
+        return {size: prepare(Image.fromarray(photo(size))) for size in sizes}
+
+    tensors = tensors_for((203, 150), (97, 171))
+    # An export has one shape, so it equals a processor that keeps proportions only for a square.
+    if len({tensor.shape for tensor in tensors.values()}) > 1:
+        tensors = tensors_for((150, 150))
     return {"files": {file.name: json.loads(file.read_text()) for file in folder.glob("*.json")},
-            "photos": [{"shape": list(tensor.shape),
+            "photos": [{"size": size, "shape": list(tensor.shape),
                         "samples": [round(value, 4) for value in samples_of(tensor).tolist()]}
-                       for tensor in tensors]}
+                       for size, tensor in tensors.items()]}
 
 
 def loaded_processor(folder):
