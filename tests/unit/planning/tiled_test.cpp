@@ -129,6 +129,21 @@ TEST(TiledPlan, OneGroupIsAGridSinceThatIsLessToCompute) {
   }
 }
 
+TEST(TiledPlan, AGraphThatAdaptsGetsOnlyTilesOfWholeRows) {
+  cnn::Graph graph = yolov2();
+  graph.adapts = true;
+  for (const Strategy strategy : {Strategy::automatic, Strategy::ftp_steal}) {
+    const auto plan =
+        plan_for(graph, "yolov2", devices_of({}), partition::Objective::latency, strategy);
+    ASSERT_TRUE(plan.ok()) << plan.error().message;
+    ASSERT_GT(tiles_in(*plan), 0);
+    for (const partition::Partition& part : plan->partitions) {
+      EXPECT_FALSE(part.overlaps);
+      EXPECT_TRUE(part.kind != Kind::tile || partition::cell_of(part).columns.size() == 0);
+    }
+  }
+}
+
 TEST(TiledPlan, CellsOfAGridAreAsLargeAsTheirDevicesAreFast) {
   auto devices = devices_of({.gflops = 2});
   for (std::size_t i = 0; i < 3; ++i) devices[i].gflops = 1.5;

@@ -22,6 +22,9 @@ Result<Plan> plan_tiles(const Order& order, TileSearch::Groups groups, bool is_f
 }  // namespace
 
 Result<Plan> plan_ftp_wst_s(const Order& order) {
+  if (order.graph.adapts)
+    return invalid(
+        "ftp-wst-s needs an input of one shape; set 'resize: letterbox' in the YAML file");
   return plan_tiles(order, TileSearch::Groups::reusing, /*is_fixed=*/false);
 }
 

@@ -159,6 +159,8 @@ class Search {
   };
 
   [[nodiscard]] Result<Plan> cut_with(const Groups& groups) const {
+    if (graph_.adapts && std::ranges::any_of(groups, [](auto& group) { return group.columns > 1; }))
+      return invalid("a graph that adapts has only tiles of whole rows");
     partition::Request request;
     request.tiles = groups;
     return cut(order_, std::move(request));
