@@ -1,5 +1,6 @@
 """DETR gives each photo the result of a network that was built for that photo's shape."""
 import json
+import shutil
 import sys
 import unittest
 from pathlib import Path
@@ -65,6 +66,18 @@ class Proportions(unittest.TestCase):
             photo = self.photo(size)
             self.assert_same(self.site.json("run", self.model, photo, "--input", "1x3x48x128"),
                              self.at_fixed_size(photo, resized))
+
+    def test_a_letterbox_is_black_and_is_the_default_of_an_export(self):
+        self.site.hyps("inspect", self.model)
+        built, = self.site.home.glob(".cache/hyps/converted/*/*")
+        export = shutil.copytree(built, self.site.home / "export")
+        for file in self.model.glob("*.json"):
+            shutil.copy(file, export)
+        (self.model / "model.yaml").write_text("resize: letterbox\n")
+        for folder in self.model, export:
+            settings = self.site.json("inspect", folder)["settings"]
+            self.assertEqual([settings[key]["value"] for key in ("resize", "place", "pad")],
+                             ["letterbox", "middle", "[0]"])
 
     def test_other_networks_cannot_adapt(self):
         (self.site.home / "own.yaml").write_text("size: 32\nmax_size: 64\n")

@@ -80,6 +80,8 @@ def export_trained(name, folder):
                     if path.suffix in (".jpg", ".png"))
     (folder / "expected.json").write_text(
         json.dumps({str(photo): result_of(name, model, processor, photo) for photo in photos}))
+    if name == "detr":
+        (folder / "model.yaml").write_text("resize: stretch\n")
     side = 800 if name == "detr" else 224
     export(model, {"pixel_values": torch.randn(1, 3, side, side)}, folder)
 

@@ -204,7 +204,8 @@ void resize_without_crop(const hf::Processor& processor, const std::string& name
                       {"place", "corner"},
                       {"pad", files.major_version >= 5 ? "0" : "128"}};
   }
-  if (files.max_side > 0) letterbox(input, "corner", "down", files);
+  // Without a mask, DETR finds far fewer objects beside grey padding than beside black.
+  if (files.max_side > 0) files.geometry = {{"resize", "letterbox"}, {"pad", "0"}};
 }
 
 void read_geometry(const hf::Processor& processor, const std::string& name,
