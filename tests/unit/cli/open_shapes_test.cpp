@@ -70,6 +70,7 @@ TEST_F(OpenShapes, StayOneImageWhereTheFileIsAStackOfCases) {
 
 TEST_F(OpenShapes, AGreyModelGetsAGreyPictureInItsLayout) {
   const std::string picture = write("wide.ppm", wide_);
+  write("model.yaml", "preprocessing: 0-to-1\n");
   for (const cnn::Shape& shape : {cnn::Shape{1, 1, 28, 28}, cnn::Shape{1, 28, 28, 1}}) {
     write_model(shape);
     const auto model = load(picture);
