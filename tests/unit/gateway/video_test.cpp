@@ -98,10 +98,9 @@ TEST(FrameParser, MarksACamerasFramesFromADamagedOneToTheNextKeyFrame) {
   const std::string frame = description("1x1");
   FrameParser parser(true);
   std::string marks;
-  for (const Frame& one : parse(parser,
-                                kMapping + (kKeyFrame + frame) + "corrupt decoded frame\n" +
-                                    kKeyFrame + frame + frame + kKeyFrame + frame,
-                                "aaabbbcccddd")) {
+  const std::string log = kMapping + (kKeyFrame + frame) + "corrupt decoded frame\n" + kKeyFrame +
+                          frame + frame + kKeyFrame + frame;
+  for (const Frame& one : parse(parser, log, "aaabbbcccddd")) {
     marks += one.is_damaged ? 'D' : '.';
   }
   EXPECT_EQ(marks, ".DD.");
