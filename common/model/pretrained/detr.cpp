@@ -79,7 +79,7 @@ class Detr {
   // computed from the feature map, because its shape follows the image's.
   zoo::Map sine_positions(const std::string& name, const zoo::Map& map) {
     constexpr double kTemperature = 10'000;
-    const auto constant = [&](const char* part, std::vector<float> values) {
+    const auto constant = [&](const char* part, const std::vector<float>& values) {
       return b_.tensor(name + part, cnn::Tensor::floats({1, std::ssize(values), 1, 1}, values));
     };
     const auto width = static_cast<std::size_t>(width_);
