@@ -38,9 +38,10 @@ fs::path mosaic_of(const std::vector<fs::path>& photos, int width, int height,
                    const fs::path& folder) {
   constexpr int kTile = 336;
   const int columns = width / kTile + 1;
-  std::vector<image::Image> tiles;
-  for (int i = 0; i < columns * (height / kTile + 1); ++i) {
-    tiles.push_back(image::decode(map_file(photos.at(i % photos.size())).value()).value());
+  const int count = columns * (height / kTile + 1);
+  std::vector<image::Image> tiles(count);
+  for (int i = 0; i < count; ++i) {
+    tiles[i] = image::decode(map_file(photos.at(i % photos.size())).value()).value();
   }
   image::Image mosaic{width, height, {}};
   for (int y = 0; y < height; ++y) {
