@@ -27,6 +27,13 @@ bool is_step(const Partition& partition) {
   return kind && !hyps::partition::has_layers(*kind);
 }
 
+// A tile of a first layer has too few weights to stream, and so holds all of its planned memory.
+bool reloads_quickly(const Partition& partition) {
+  constexpr std::uint64_t kFewWeightBytes = 1U << 20U;
+  const bool is_tile = common_weights_of(partition.assigned).has_value();
+  return is_step(partition) || (is_tile && partition.needs.weights < kFewWeightBytes);
+}
+
 void append(Effects& effects, Effects more) {
   effects.insert(effects.end(), std::make_move_iterator(more.begin()),
                  std::make_move_iterator(more.end()));
@@ -241,7 +248,8 @@ std::vector<Partition*> Partitions::victims(std::uint64_t needed_bytes,
   std::vector<std::pair<Rank, Partition*>> loaded;
   for (auto& [key, partition] : partitions_) {
     if (partition.state != PartitionState::loaded || partition.streams()) continue;
-    loaded.push_back({{has_work(partition), !is_step(partition), partition.last_used}, &partition});
+    loaded.push_back(
+        {{has_work(partition), !reloads_quickly(partition), partition.last_used}, &partition});
   }
   std::sort(loaded.begin(), loaded.end());
   std::vector<Partition*> chosen;
@@ -292,7 +300,8 @@ Partition* Partitions::preloadable() {
   const std::uint64_t free_bytes = budget_.total - used_bytes();
   std::uint64_t of_steps = 0;
   for (const auto& [key, partition] : partitions_) {
-    if (holds_memory(partition) && is_step(partition)) of_steps += partition.assigned.memory_bytes;
+    if (holds_memory(partition) && reloads_quickly(partition))
+      of_steps += partition.assigned.memory_bytes;
   }
   Partition* first = nullptr;
   for (auto& [key, partition] : partitions_) {

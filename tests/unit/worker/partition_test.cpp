@@ -65,6 +65,16 @@ TEST(WorkerPartition, LoadingAheadEvictsTheStepAndNotAnOlderPartOfTheNetwork) {
               ElementsAre(PartitionName("m@1/v1"), PartitionName("m@1/v2")));
 }
 
+TEST(WorkerPartition, ATileWithFewWeightsMakesRoomForLoadingAhead) {
+  World world(config(25));
+  auto tile = assigned("t1", 10);
+  tile.kind = "tile";
+  tile.files[0].name = "weights.bin";
+  world.ready({tile});
+  world.settle(world.assign({tile, assigned("v1", 20)}));
+  EXPECT_THAT(loaded(world.all), ElementsAre("v1"));
+}
+
 TEST(WorkerPartition, TheLeastRecentlyUsedMakesRoom) {
   World world(config(25));
   world.ready({assigned("v1"), assigned("v2"), assigned("v3")});
