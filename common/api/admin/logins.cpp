@@ -8,6 +8,7 @@
 
 #include "common/api/admin/api_key.hpp"
 #include "common/base/encoding.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "common/cluster/security/pseudonym.hpp"
 
 namespace hyps {
@@ -28,6 +29,10 @@ Result<std::string> scrypt(const std::string& password, const std::string& salt)
 }
 
 }  // namespace
+
+std::int64_t Logins::now_unix_ms() const {
+  return runtime::now().steady.count() + hub_clock_offset_ms;
+}
 
 void Logins::keep_only(const std::string& authority) {
   std::erase_if(people, [&](const auto& one) { return one.second.authority != authority; });
