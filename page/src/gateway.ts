@@ -15,7 +15,7 @@ const asHeader = (value: object) =>
 
 let base = '';
 /** A session's actions follow its connection to another control node. */
-export const useGatewayAt = (host: string) => void (base = host === location.host ? '' : `https://${host}/`);
+export const useGatewayAt = (host: string) => void (base = host === location.host ? '' : `${location.protocol}//${host}/`);
 
 async function post<Reply>(action: string, body?: BodyInit, headers = {}): Promise<Reply> {
   // The surrounding page could disguise the dashboard's buttons as its own.
@@ -31,13 +31,22 @@ async function post<Reply>(action: string, body?: BodyInit, headers = {}): Promi
 
 /** Returns a session, or nothing if only the broker has passwords here. */
 export async function startSession(name: string, password: string): Promise<Partial<User> | undefined> {
-  if (location.protocol !== 'https:') return undefined;
   useGatewayAt(location.host);
   try {
     return await post('log-in', undefined, {'Hyps-Login': asHeader({name, password})});
   } catch (error) {
     if (error instanceof NoGateway || error instanceof NotFound) return undefined;
     throw error;
+  }
+}
+
+/** Exchanges the token of a link from `hyps access` for a session. */
+export async function claimLink(link: string): Promise<User> {
+  useGatewayAt(location.host);
+  try {
+    return await post('log-in', undefined, {'Hyps-Login': asHeader({link})});
+  } catch (error) {
+    throw error instanceof NoGateway ? new Error('no gateway replied; a link needs the gateway’s port, 32168 by default') : error;
   }
 }
 

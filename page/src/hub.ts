@@ -45,6 +45,7 @@ export class Hub {
   private requests = 0;
   private health = '';
   private followsResults = false;
+  private isClosed = false;
 
   constructor(url: string, private readonly listener: Listener, user?: User) {
     // A broker's access list may give each user what is below his name.
@@ -83,9 +84,15 @@ export class Hub {
     return client;
   }
 
+  /** Disconnects for good. */
+  close() {
+    this.isClosed = true;
+    this.client.end(true);
+  }
+
   private move(delayMs = 0) {
     this.client.end(true);
-    setTimeout(() => (this.client = this.connect()), delayMs);
+    setTimeout(() => this.isClosed || (this.client = this.connect()), delayMs);
   }
 
   private subscribe() {

@@ -20,6 +20,12 @@ test('a session stays with its gateway', () => {
   assert.equal(brokers.current, 'wss://a:32168');
 });
 
+test('a session over HTTP falls back on the other gateways', () => {
+  const brokers = new Brokers('ws://a:32168', true);
+  brokers.follow(control('a', 'a'));
+  assert.equal(brokers.next() && brokers.current, 'ws://b:32168');
+});
+
 test('it tries every node after a lost connection', () => {
   const brokers = new Brokers('wss://a:32168');
   assert.equal(brokers.next(), false);

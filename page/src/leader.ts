@@ -9,11 +9,11 @@ export class Brokers {
 
   /** Takes the announcement of the current broker, and returns whether to move to the leader. */
   follow(control: Control): boolean {
-    // A secured broker serves browsers only through its gateway, which has the same port everywhere.
+    // A session and a secure broker are reached only through a gateway, which has the same port everywhere.
     const {protocol, port} = new URL(this.first);
     // To another node's open broker, this page is another site's unless it knows the cluster's ID.
     this.urls = new Map(control.nodes.map(node =>
-      [node.name, protocol === 'wss:' ? `wss://${node.host}:${port}` : `ws://${node.host}:${node.page_port}/?cluster=${control.cluster}`]));
+      [node.name, this.isRelayed || protocol === 'wss:' ? `${protocol}//${node.host}:${port}` : `ws://${node.host}:${node.page_port}/?cluster=${control.cluster}`]));
     const leader = this.urls.get(control.leader);
     if (this.isRelayed || leader === undefined || control.leader === control.node) return false;
     this.current = leader;

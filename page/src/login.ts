@@ -2,7 +2,7 @@
 export interface User {
   name: string;
   password?: string;  // For the broker.
-  session?: string;   // From the gateway of a secured cluster.
+  session?: string;   // From the gateway of a closed cluster.
   role?: string;      // The session's.
 }
 

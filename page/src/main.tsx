@@ -2,7 +2,7 @@
 import {render} from 'preact';
 
 import type {Channel, Checkpoint, CountedDay, Incident, Job, Minute, Overview, Partition, Picture, WholeJob} from './api';
-import {checkAccess, endSession, perform, startSession, Unavailable, useGatewayAt} from './gateway';
+import {checkAccess, claimLink, endSession, perform, startSession, Unavailable, useGatewayAt} from './gateway';
 import {Hub} from './hub';
 import {currentUser, savedUser, saveUser, type User} from './login';
 import {byDetail, missingMaps} from './maps';
@@ -269,7 +269,10 @@ function explainRefusal() {
   explanation ??= checkAccess().catch(({message}: Error) => message.includes('dashboard_origins') && change({problem: sentence(message)}));
 }
 
-function connect(user?: User, refusal = 'The broker refuses this name or password.') {
+const refusalOf = (user?: User) => user?.session ? 'Your session has ended. Log in again.' : user ? 'The broker refuses this name or password.' : '';
+
+function connect(user?: User, refusal = refusalOf(user)) {
+  hub?.close();
   if (!user) change({connection: 'connecting'});  // else the form stays until the broker has said yes
   const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${location.pathname.replace(/[^/]*$/, '')}`;
   hub = new Hub(url, {
@@ -285,7 +288,7 @@ function connect(user?: User, refusal = 'The broker refuses this name or passwor
     },
     refused: () => {
       saveUser();
-      change({connection: 'password', problem: user?.session ? 'Your session has ended. Log in again.' : user ? refusal : ''});
+      change({connection: 'password', problem: refusal});
     },
     result: result => {
       const shown = [...state.pictures.values()];
@@ -320,6 +323,36 @@ async function logIn(name: string, password: string) {
     if (error instanceof Unavailable) change({problem});
     else connect({name, password}, problem);
   }
+}
+
+// A browser that is logged in already stays so, even if it opens a used link again.
+async function logInWith(link: string) {
+  hub?.close();
+  change({connection: 'connecting', problem: ''});
+  try {
+    const user = await claimLink(link);
+    saveUser(user);
+    connect(user);
+  } catch (error) {
+    const problem = sentence((error as Error).message);
+    if (error instanceof Unavailable) {
+      change({problem});
+      setTimeout(logInWith, LOOK_MS, link);
+    } else if (savedUser()) {
+      connect(savedUser(), problem);
+    } else {
+      change({connection: 'password', problem});
+    }
+  }
+}
+
+/** Returns whether the address had a link's token, which then leaves the address and the tab's history. */
+function takeLink(): boolean {
+  const link = location.hash.match(/^#login=(.*)$/)?.[1];
+  if (link === undefined) return false;
+  history.replaceState(null, '', location.pathname + location.search + (state.view ? `#${state.view}` : ''));
+  logInWith(link);
+  return true;
 }
 
 const actions: Actions = {
@@ -378,9 +411,11 @@ function followAddress() {
   change({view: view ?? state.view, form: undefined, visit: undefined, opened: kind === 'job' && name ? {job: name} : undefined});
   looks.forEach(look => look());
 }
-addEventListener('hashchange', followAddress);
-followAddress();
-connect(savedUser());
+addEventListener('hashchange', () => takeLink() || followAddress());
+if (!takeLink()) {
+  followAddress();
+  connect(savedUser());
+}
 looks.push(
   repeat(lookAtCluster, () => whileSeen(performance.now() - changedAt < QUICK_LOOKS_MS ? QUICK_LOOK_MS : LOOK_MS)()),
   repeat(lookAtJobs, whileSeen(2 * QUICK_LOOK_MS)),

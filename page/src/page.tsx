@@ -49,8 +49,9 @@ function Password({state, actions}: Props) {
   return (
     <form class="password" onSubmit={submit}>
       <h1>hyps</h1>
-      <p>Log in to see the cluster.</p>
       {state.problem && <p class="bad" role="alert">{state.problem}</p>}
+      <p>To log in, run <code>sudo hyps access</code> on the cluster’s first machine, and open the link that it prints.</p>
+      <p class="dim">Or use a name and a password from <code>hyps login add</code>.</p>
       <label>Name <input name="name" autocomplete="username" autocapitalize="none" required autofocus /></label>
       <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
       <button>Log in</button>

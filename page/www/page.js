@@ -339,7 +339,7 @@
   };
   var asHeader = (value) => JSON.stringify(value).replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
   var base = "";
-  var useGatewayAt = (host) => void (base = host === location.host ? "" : `https://${host}/`);
+  var useGatewayAt = (host) => void (base = host === location.host ? "" : `${location.protocol}//${host}/`);
   async function post(action, body, headers = {}) {
     if (self !== top && !action.startsWith("log-")) throw new Error("the dashboard is embedded in another page; open it in its own tab to make changes");
     const response = await fetch(`${base}dashboard/${action}`, { method: "POST", body, headers: { "Hyps-Login": asHeader(currentUser() ?? {}), ...headers } }).catch(() => void 0);
@@ -350,13 +350,20 @@
     throw new Failure(String(reply.error).replace(/^hyps: /m, "").trim());
   }
   async function startSession(name, password) {
-    if (location.protocol !== "https:") return void 0;
     useGatewayAt(location.host);
     try {
       return await post("log-in", void 0, { "Hyps-Login": asHeader({ name, password }) });
     } catch (error) {
       if (error instanceof NoGateway || error instanceof NotFound) return void 0;
       throw error;
+    }
+  }
+  async function claimLink(link) {
+    useGatewayAt(location.host);
+    try {
+      return await post("log-in", void 0, { "Hyps-Login": asHeader({ link }) });
+    } catch (error) {
+      throw error instanceof NoGateway ? new Error("no gateway replied; a link needs the gateway’s port, 32168 by default") : error;
     }
   }
   var endSession = () => post("log-out");
@@ -387,7 +394,7 @@
     /** Takes the announcement of the current broker, and returns whether to move to the leader. */
     follow(control) {
       const { protocol, port } = new URL(this.first);
-      this.urls = new Map(control.nodes.map((node) => [node.name, protocol === "wss:" ? `wss://${node.host}:${port}` : `ws://${node.host}:${node.page_port}/?cluster=${control.cluster}`]));
+      this.urls = new Map(control.nodes.map((node) => [node.name, this.isRelayed || protocol === "wss:" ? `${protocol}//${node.host}:${port}` : `ws://${node.host}:${node.page_port}/?cluster=${control.cluster}`]));
       const leader = this.urls.get(control.leader);
       if (this.isRelayed || leader === void 0 || control.leader === control.node) return false;
       this.current = leader;
@@ -437,6 +444,7 @@
     requests = 0;
     health = "";
     followsResults = false;
+    isClosed = false;
     connect() {
       const client = mqtt.connect(this.brokers.current, { ...this.options });
       client.on("connect", () => this.subscribe());
@@ -454,9 +462,14 @@
       });
       return client;
     }
+    /** Disconnects for good. */
+    close() {
+      this.isClosed = true;
+      this.client.end(true);
+    }
     move(delayMs = 0) {
       this.client.end(true);
-      setTimeout(() => this.client = this.connect(), delayMs);
+      setTimeout(() => this.isClosed || (this.client = this.connect()), delayMs);
     }
     subscribe() {
       const topics = [`${this.own}/+`, "hyps/status", "hyps/+/+/status", "hyps/camera/+/state", CONTROL_TOPIC];
@@ -2283,8 +2296,17 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     };
     return /* @__PURE__ */ a3("form", { class: "password", onSubmit: submit, children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
-      /* @__PURE__ */ a3("p", { children: "Log in to see the cluster." }),
       state2.problem && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: state2.problem }),
+      /* @__PURE__ */ a3("p", { children: [
+        "To log in, run ",
+        /* @__PURE__ */ a3("code", { children: "sudo hyps access" }),
+        " on the cluster’s first machine, and open the link that it prints."
+      ] }),
+      /* @__PURE__ */ a3("p", { class: "dim", children: [
+        "Or use a name and a password from ",
+        /* @__PURE__ */ a3("code", { children: "hyps login add" }),
+        "."
+      ] }),
       /* @__PURE__ */ a3("label", { children: [
         "Name ",
         /* @__PURE__ */ a3("input", { name: "name", autocomplete: "username", autocapitalize: "none", required: true, autofocus: true })
@@ -2703,7 +2725,9 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   function explainRefusal() {
     explanation ??= checkAccess().catch(({ message }) => message.includes("dashboard_origins") && change({ problem: sentence(message) }));
   }
-  function connect(user, refusal = "The broker refuses this name or password.") {
+  var refusalOf = (user) => user?.session ? "Your session has ended. Log in again." : user ? "The broker refuses this name or password." : "";
+  function connect(user, refusal = refusalOf(user)) {
+    hub?.close();
     if (!user) change({ connection: "connecting" });
     const url = `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}${location.pathname.replace(/[^/]*$/, "")}`;
     hub = new Hub(url, {
@@ -2719,7 +2743,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       },
       refused: () => {
         saveUser();
-        change({ connection: "password", problem: user?.session ? "Your session has ended. Log in again." : user ? refusal : "" });
+        change({ connection: "password", problem: refusal });
       },
       result: (result) => {
         const shown = [...state.pictures.values()];
@@ -2751,6 +2775,32 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       if (error instanceof Unavailable) change({ problem });
       else connect({ name, password }, problem);
     }
+  }
+  async function logInWith(link) {
+    hub?.close();
+    change({ connection: "connecting", problem: "" });
+    try {
+      const user = await claimLink(link);
+      saveUser(user);
+      connect(user);
+    } catch (error) {
+      const problem = sentence(error.message);
+      if (error instanceof Unavailable) {
+        change({ problem });
+        setTimeout(logInWith, LOOK_MS, link);
+      } else if (savedUser()) {
+        connect(savedUser(), problem);
+      } else {
+        change({ connection: "password", problem });
+      }
+    }
+  }
+  function takeLink() {
+    const link = location.hash.match(/^#login=(.*)$/)?.[1];
+    if (link === void 0) return false;
+    history.replaceState(null, "", location.pathname + location.search + (state.view ? `#${state.view}` : ""));
+    logInWith(link);
+    return true;
   }
   var actions = {
     logIn,
@@ -2806,9 +2856,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     change({ view: view ?? state.view, form: void 0, visit: void 0, opened: kind === "job" && name ? { job: name } : void 0 });
     looks.forEach((look) => look());
   }
-  addEventListener("hashchange", followAddress);
-  followAddress();
-  connect(savedUser());
+  addEventListener("hashchange", () => takeLink() || followAddress());
+  if (!takeLink()) {
+    followAddress();
+    connect(savedUser());
+  }
   looks.push(
     repeat(lookAtCluster, () => whileSeen(performance.now() - changedAt < QUICK_LOOKS_MS ? QUICK_LOOK_MS : LOOK_MS)()),
     repeat(lookAtJobs, whileSeen(2 * QUICK_LOOK_MS)),

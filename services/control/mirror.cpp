@@ -65,6 +65,15 @@ Status Mirror::catch_up(Etcd& etcd, const Cipher& cipher) {
   return Error{ErrorKind::corrupt, "this node's copy of the ledger differs from etcd's"};
 }
 
+std::map<std::string, std::string> Mirror::texts_below(const std::string& prefix) const {
+  std::map<std::string, std::string> texts;
+  for (auto at = records_.lower_bound(prefix);
+       at != records_.end() && at->first.starts_with(prefix); ++at) {
+    texts.emplace(at->first.substr(prefix.size()), at->second.value.text());
+  }
+  return texts;
+}
+
 Result<Records> Mirror::take(Etcd& etcd, const Cipher& cipher) {
   entries_read_ = 0;
   if (const Status status = catch_up(etcd, cipher); !status) {

@@ -15,6 +15,8 @@ class Mirror {
   Result<bool> step(Etcd& etcd, const Cipher& cipher);
   // Catches up, and moves the records out. REQUIRES: nothing is committed meanwhile.
   Result<Records> take(Etcd& etcd, const Cipher& cipher);
+  // The small records below a prefix, without that prefix in their keys.
+  [[nodiscard]] std::map<std::string, std::string> texts_below(const std::string& prefix) const;
 
  private:
   Status read_page(Etcd& etcd, const Cipher& cipher);

@@ -212,8 +212,15 @@ void Node::update_mirror() {
       mirror_due_ = now() + kRetryDelay;
     } else if (*is_current) {
       mirror_due_ = now() + kPeriod;
+      const std::lock_guard lock(mutex_);
+      mirrored_records_ = mirror_->texts_below(options_.mirrored_prefix);
     }
   }
+}
+
+std::map<std::string, std::string> Node::mirrored_records() const {
+  const std::lock_guard lock(mutex_);
+  return mirrored_records_;
 }
 
 void Node::take_over(const std::string& why) {
@@ -258,6 +265,7 @@ void Node::lead() {
   publish(term_->report());
   lock.lock();
   leader_store_ = term_->store();
+  mirrored_records_.clear();
 }
 
 void Node::resign() {

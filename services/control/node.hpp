@@ -24,6 +24,9 @@ class Node {
   [[nodiscard]] std::shared_ptr<ReplicatedStore> leader_store() const;
   // The store is that of a single hub again, and this object should be destroyed.
   [[nodiscard]] bool is_dissolved() const { return is_dissolved_; }
+  // The records below Options::mirrored_prefix, as of the last time that this node's mirror was
+  // current. It is empty from the start of a term until then.
+  [[nodiscard]] std::map<std::string, std::string> mirrored_records() const;
 
   // The hub calls this at each tick. Another node takes over from a leader that stops doing so.
   bus::Announcement tick(bool is_serving, bool has_broker, Shortages lacks);
@@ -81,7 +84,8 @@ class Node {
   std::optional<bool> is_standby_;
   std::string confirmed_leader_;  // The etcd leader through which a read has succeeded.
 
-  mutable std::mutex mutex_;  // Guards the next five.
+  mutable std::mutex mutex_;  // Guards the next six.
+  std::map<std::string, std::string> mirrored_records_;
   ForwardedByTopic forwarded_;
   Shortages lacks_;
   std::shared_ptr<ReplicatedStore> leader_store_;

@@ -20,6 +20,7 @@ struct Options {
   Milliseconds election_timeout{0};     // etcd's. It must exceed the longest sync of the disk.
   Milliseconds scrub_period{0};         // Between two checks of a follower's copies, or 0.
   AccessFiles access = {};
+  std::string mirrored_prefix = {};  // Of the records that a follower's hub reads.
 };
 
 }  // namespace hyps::control

@@ -1,25 +1,23 @@
 #include "services/gateway/options.hpp"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
+#include <utility>
 
 #include "common/base/text.hpp"
+#include "common/cluster/http/credentials.hpp"
 #include "common/cluster/service/options.hpp"
 
 namespace hyps::gateway {
 namespace {
 
-bool is_ipv4_network(const std::string& text) {
-  const std::size_t slash = text.find('/');
-  in_addr address{};
-  if (::inet_pton(AF_INET, text.substr(0, slash).c_str(), &address) != 1) return false;
-  if (slash == std::string::npos) return true;
-  unsigned bits = 0;
-  const auto [end, error] = std::from_chars(&text[slash + 1], &text[text.size()], bits);
-  return error == std::errc() && *end == '\0' && bits <= 32;
+Status check_networks(const std::string& key, const std::string& networks) {
+  for (const std::string& network : split(networks, ',')) {
+    if (http::is_network(network)) continue;
+    return invalid("'" + network + "' is not an IPv4 address or a network such as 192.168.1.0/24")
+        .about(key);
+  }
+  return {};
 }
 
 bool is_origin(const std::string& text) {
@@ -33,18 +31,24 @@ void declare(runtime::Schema& schema, Options& options) {
   schema.text("id", &options.id, "Name of this gateway, for `hyps camera add --on`");
   schema.text("http_address", &options.http_address,
               "IPv4 address of the HTTP API, the dashboard and zmq_port. 0.0.0.0 means all "
-              "addresses");
+              "addresses. Without credentials for the broker, the gateway uses 127.0.0.1");
+  schema.boolean("loopback_only", &options.loopback_only,
+                 "Only this machine can reach http_address, as in a container whose ports are "
+                 "published on 127.0.0.1, so it is used even without credentials for the broker");
   schema.integer("http_port", &options.http_port, 0, 65535,
                  "Port of the HTTP API and the dashboard. 0 disables HTTP");
   schema.file("http_certificate", &options.http_certificate,
-              "Server certificate for HTTPS, in PEM. It is required if the broker uses TLS");
+              "Server certificate for HTTPS, in PEM. Without it, the gateway serves plain HTTP");
   schema.file("http_key", &options.http_key,
               "Private key for http_certificate. The default for NAME.crt is NAME.key");
+  schema.list(
+      "http_allow", &options.http_allow,
+      "IPv4 addresses or networks (192.168.1.0/24) that may use the HTTP API without a key");
   schema.integer("websocket_port", &options.websocket_port, 1, 65535,
                  "The broker's WebSocket port, to which the dashboard's connections are relayed");
   schema.integer(
       "users_port", &options.users_port, 1, 65535,
-      "A secured broker's port for users, through which the dashboard's sessions connect");
+      "The broker's port for certificates, through which the dashboard's sessions connect");
   schema.integer("session_s", &options.session_s, 1, 315'360'000,
                  "Time in seconds after which a session of the dashboard expires");
   schema.list("dashboard_origins", &options.dashboard_origins,
@@ -86,21 +90,21 @@ void declare(runtime::Schema& schema, Options& options) {
 }
 
 Status complete(Options& options) {
-  const bool broker_has_tls =
-      !options.broker.certificate.empty() || !options.broker.authority.empty();
-  if (broker_has_tls && options.http_port != 0 && options.http_certificate.empty()) {
+  if (!options.broker.authority.empty() && options.broker.certificate.empty() &&
+      options.http_port != 0 && options.http_certificate.empty()) {
     return invalid("the broker uses TLS, so HTTP must too: set http_certificate, or http_port: 0");
   }
-  const auto allowed = split(options.zmq_allow, ',');
-  if (options.zmq_port != 0 && options.requires_key() && allowed.empty()) {
+  if (options.zmq_port != 0 && options.requires_key() && split(options.zmq_allow, ',').empty()) {
     return invalid(
-        "the cluster is secured, but ZeroMQ has no authentication: list Frigate's address in "
+        "the cluster is closed, but ZeroMQ has no authentication: list Frigate's address in "
         "zmq_allow, or set zmq_port: 0");
   }
-  for (const std::string& network : allowed) {
-    if (is_ipv4_network(network)) continue;
-    return invalid("zmq_allow: '" + network +
-                   "' is not an IPv4 address or a network such as 192.168.1.0/24");
+  HYPS_CHECK(check_networks("zmq_allow", options.zmq_allow));
+  HYPS_CHECK(check_networks("http_allow", options.http_allow));
+  if (!options.requires_key() && !options.loopback_only &&
+      (options.http_port != 0 || options.zmq_port != 0) &&
+      http::is_beyond_loopback(options.http_address)) {
+    options.refused_address = std::exchange(options.http_address, "127.0.0.1");
   }
   for (const std::string& origin : split(options.dashboard_origins, ',')) {
     if (is_origin(origin)) continue;

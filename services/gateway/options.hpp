@@ -13,6 +13,8 @@ struct Options {
   std::int64_t http_port = kDefaultHttpPort;
   std::string http_certificate;
   std::string http_key;
+  std::string http_allow;  // Separated by commas.
+  bool loopback_only = false;
   std::int64_t websocket_port = 8080;
   std::int64_t users_port = 8883;
   std::int64_t session_s = 604'800;
@@ -31,6 +33,7 @@ struct Options {
   std::int64_t camera_memory = 0;
   runtime::LogConfig log;
   runtime::BrokerConfig broker;
+  std::string refused_address;  // The http_address that complete() has replaced by loopback.
 
   // HTTP is never more open than the broker.
   [[nodiscard]] bool requires_key() const {

@@ -85,6 +85,10 @@ class Shell {
         port_problem_.empty() ? health_.problem(runtime::now().steady) : port_problem_;
     std::vector<std::string> problems = fleet_.problems();
     if (!problem.empty()) problems.push_back(problem);
+    if (!options_.refused_address.empty()) {
+      problems.push_back("it listens on 127.0.0.1 instead of " + options_.refused_address +
+                         " because the cluster is open; close the cluster, or change http_address");
+    }
     health["problem"] = fmt::format("{}", fmt::join(problems, "; "));
     if (options_.zmq_port != 0) health["zmq"] = health_.zmq_counts();
   }

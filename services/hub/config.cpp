@@ -162,12 +162,16 @@ void declare(runtime::Schema& schema, Config& config) {
   service::declare_compression(schema, &config.compression);
   service::declare(schema, config.log);
   schema.text("metrics_address", &config.metrics_address,
-              "IPv4 address that serves /metrics. 0.0.0.0 means all addresses");
+              "IPv4 address that serves /metrics. 0.0.0.0 means all addresses. Without credentials "
+              "for the broker, the hub uses 127.0.0.1");
   schema.integer("metrics_port", &config.metrics_port, 0, 65535,
                  "Port that serves /metrics. 0 disables metrics");
+  schema.text("metrics_key_file", &config.metrics_key_file,
+              "File with a further key for /metrics, of at least 16 characters");
   schema.boolean("loopback_only", &config.loopback_only,
-                 "The broker and the gateway listen only on this machine, so the status does not "
-                 "advise securing them. `hyps up` sets this");
+                 "Only this machine can reach the broker and metrics_address, so the status does "
+                 "not advise closing the cluster, and that address is used even without "
+                 "credentials for the broker. `hyps up` sets this");
   schema.boolean("show_pictures", &config.show_pictures,
                  "Show thumbnails of the latest images on the dashboard, in Home Assistant and to "
                  "every client that may use hyps/query");

@@ -34,6 +34,7 @@ struct Config {
 
   std::string metrics_address = "127.0.0.1";
   std::int64_t metrics_port = 9184;
+  std::string metrics_key_file;
 
   bool loopback_only = false;
   bool show_pictures = false;

@@ -53,7 +53,7 @@ class PiCluster(contextlib.ExitStack):
         self.writeback.start()
         self.callback(self.writeback.stop)
         self.service(1, "hub", f"data_folder={self.card}/hub", f"metrics_address={BROKER}",
-                     f"checkpoint_sync_ms={30_000 * self.slowdown:.0f}")
+                     "loopback_only=true", f"checkpoint_sync_ms={30_000 * self.slowdown:.0f}")
         self.service(1, "manager", "cache_dir=manager")
         self.manager = self.processes[-1]
         self.service(1, "voter")

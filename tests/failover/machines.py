@@ -83,7 +83,8 @@ class Machine:
         own = {"hub": {"data_folder": self.disk / "hub", "control_name": self.name,
                        "control_join": self.join},
                "worker": {"id": self.name, "zone": "safe", "threads": 1, "memory": "256M"},
-               "gateway": {"id": self.name, "http_address": self.address}}.get(service, {})
+               "gateway": {"id": self.name, "http_address": self.address,
+                           "loopback_only": "true"}}.get(service, {})
         settings = {**own, **self.site.credentials(self, service),
                     **self.settings.get(service, {}), **settings}
         options = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]

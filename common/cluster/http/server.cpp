@@ -9,6 +9,7 @@
 #include <atomic>
 #include <filesystem>
 #include <list>
+#include <map>
 #include <system_error>
 #include <thread>
 
@@ -66,6 +67,8 @@ class Listener final : public Server {
   struct Connection {
     explicit Connection(int fd) : socket(fd) {}
     Socket socket;
+    const std::string peer = socket.peer();
+    bool is_admitted = false;  // Only the acceptor uses it.
     std::shared_ptr<SSL_CTX> tls;
     std::atomic<bool> has_ended{false};
     std::jthread thread;
@@ -95,18 +98,45 @@ class Listener final : public Server {
     return {};
   }
 
+  // A full server closes a connection of the address that has the most, so that one machine cannot
+  // keep the others out.
+  bool make_room_for(const std::string& peer) {
+    std::map<std::string, std::size_t> counts;
+    std::size_t total = 0;
+    for (const Connection& one : connections_) {
+      if (!one.is_admitted) continue;
+      ++counts[one.peer];
+      ++total;
+    }
+    if (total < options_.max_connections) return true;
+    Connection* victim = nullptr;
+    std::size_t most = counts[peer] + 2;
+    for (Connection& one : connections_) {
+      if (!one.is_admitted || counts[one.peer] < most) continue;
+      most = counts[one.peer];
+      victim = &one;
+    }
+    if (victim == nullptr) return false;
+    victim->is_admitted = false;
+    victim->socket.shut_down();
+    return true;
+  }
+
   void accept() {
     const int fd = ::accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     connections_.remove_if([](const Connection& one) { return one.has_ended.load(); });
     if (fd < 0) return std::this_thread::sleep_for(Milliseconds(10));
     Connection& connection = connections_.emplace_back(fd);
-    const std::size_t count = connections_.size();
-    if (count > options_.max_connections + kSpareConnections) return connections_.pop_back();
+    connection.is_admitted = make_room_for(connection.peer);
+    if (!connection.is_admitted &&
+        connections_.size() > options_.max_connections + kSpareConnections) {
+      return connections_.pop_back();
+    }
     (void)update_certificate();
     connection.tls = tls_;
     try {
-      connection.thread = std::jthread(&Listener::run, this, std::ref(connection),
-                                       count <= options_.max_connections);
+      connection.thread =
+          std::jthread(&Listener::run, this, std::ref(connection), connection.is_admitted);
     } catch (const std::system_error&) {
       connections_.pop_back();
     }

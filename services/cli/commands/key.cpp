@@ -59,8 +59,7 @@ Result<int> remove_key(const Cli& cli, const std::string& name) {
 
 void add_key(Cli& cli) {
   auto options = std::make_shared<KeyOptions>();
-  const Arguments verb =
-      cli.add_verb("key", "Manage keys for the HTTP API of a secured cluster", true);
+  const Arguments verb = cli.add_verb("key", "Manage keys for the HTTP API and the metrics", true);
   verb.require_verb();
   verb.global_options();
   const Arguments adding = verb.verb("add", "Create a key and print it");

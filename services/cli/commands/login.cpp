@@ -1,6 +1,7 @@
-// hyps login: the people who may log in to a secured cluster's dashboard.
+// hyps login: the people who may log in to a closed cluster's dashboard.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iostream>
 
 #include "common/api/admin/records.hpp"
@@ -27,8 +28,8 @@ Result<StoredLogins> fetch_logins(const Cli& cli) {
   HYPS_TRY(const std::string file, trusted_authority(cli));
   if (file.empty()) {
     return invalid(
-        "logins need a cluster with certificates; run `deploy/cluster.sh up --secure`, or `sudo "
-        "hyps init --secure` with the package");
+        "this cluster has no logins, because it is open or has its own broker; close it with "
+        "`deploy/cluster.sh up`, or `sudo hyps init` with the package");
   }
   HYPS_TRY(auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(std::string authority, certs::key_digest_in(file));
@@ -72,12 +73,18 @@ Result<int> create_login(const Cli& cli, const LoginOptions& options) {
 
 Result<int> list_logins(const Cli& cli) {
   HYPS_TRY(const StoredLogins stored, fetch_logins(cli));
-  Table table({"LOGIN", "ROLE", "SESSIONS"});
+  Table table({"LOGIN", "ROLE", "SESSIONS", "UNUSED LINKS"});
   auto all = nlohmann::json::array();
   for (const auto& [name, login] : stored.logins.people) {
-    const std::size_t sessions = stored.logins.sessions_of(name).size();
-    table.add({name, login.role, std::to_string(sessions)});
+    const auto hashes = stored.logins.sessions_of(name);
+    const auto links = std::ranges::count_if(
+        hashes, [&](const auto& hash) { return stored.logins.sessions.at(hash).is_unused_link(); });
+    const auto sessions = std::ssize(hashes) - links;
+    const bool has_links = name.starts_with(kLinkLogins);
+    table.add(
+        {name, login.role, std::to_string(sessions), has_links ? std::to_string(links) : "-"});
     all.push_back({{"name", name}, {"role", login.role}, {"sessions", sessions}});
+    if (has_links) all.back()["unused_links"] = links;
   }
   fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text());
   return kOk;
@@ -101,7 +108,7 @@ Result<int> log_out(const Cli& cli, const std::string& name, bool removes_login)
 void add_login(Cli& cli) {
   auto options = std::make_shared<LoginOptions>();
   const Arguments verb =
-      cli.add_verb("login", "Manage who may log in to the dashboard of a secured cluster", true);
+      cli.add_verb("login", "Manage who may log in to the dashboard of a closed cluster", true);
   verb.require_verb();
   verb.global_options();
   const auto named = [&](const char* name, const char* summary) {
@@ -118,7 +125,9 @@ void add_login(Cli& cli) {
   cli.when_given(adding, [&cli, options] { return create_login(cli, *options); });
   cli.when_given(verb.verb("list", "List the logins, their roles and their stored sessions"),
                  [&cli] { return list_logins(cli); });
-  cli.when_given(named("revoke", "End the sessions of a login, which keeps its password"),
+  cli.when_given(named("revoke",
+                       "End the sessions of a login, which keeps its password. Those of the links "
+                       "belong to link:operator"),
                  [&cli, options] { return log_out(cli, options->name, false); });
   cli.when_given(named("remove", "Remove a login, and end its sessions"),
                  [&cli, options] { return log_out(cli, options->name, true); });

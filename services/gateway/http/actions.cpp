@@ -10,11 +10,11 @@
 #include "common/base/cache_folder.hpp"
 #include "common/base/ids.hpp"
 #include "common/base/units.hpp"
+#include "common/cluster/http/origin.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/transport/announcement.hpp"
 #include "services/gateway/http/login.hpp"
-#include "services/gateway/http/origin.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -156,11 +156,12 @@ Status receive_files(const http::Request& request, const FileSizes& files, std::
 Result<Json> Actions::perform(const http::Request& request) try {
   const std::string action = request.path.substr(kActionPath.size());
   if (request.path == kLogInPath || !sessions_.are_required()) {
-    HYPS_CHECK(
-        check_origin(request.header("origin"), request.header("host"), options_.dashboard_origins));
+    HYPS_CHECK(http::check_origin(request.header("origin"), request.header("host"),
+                                  options_.dashboard_origins));
   }
   HYPS_TRY(const Json login, json_object(request.header("hyps-login"), "the header Hyps-Login"));
   if (action == "log-in") {
+    if (login.contains("link")) return sessions_.claim_link(text_in(login, "link"), request.peer);
     return sessions_.log_in(text_in(login, "name"), text_in(login, "password"), request.peer);
   }
   if (action == "log-out") return sessions_.log_out(text_in(login, "session"));

@@ -2,23 +2,31 @@
 
 #include <fmt/format.h>
 
-#include "common/base/text.hpp"
+#include "common/cluster/http/credentials.hpp"
+#include "common/cluster/http/origin.hpp"
 #include "common/cluster/http/websocket.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "services/gateway/http/dashboard.hpp"
-#include "services/gateway/http/origin.hpp"
 
 namespace hyps::gateway {
 namespace {
 
-std::string secret_in(const http::Request& request) {
-  const auto words = split(request.header("authorization"), ' ');
-  return words.size() == 2 && lower_case(words[0]) == "bearer" ? words[1]
-                                                               : request.header("x-api-key");
-}
+constexpr const char* kHubIsOffline = "the hub or its broker is offline";
 
 http::Reply unauthorised() {
-  return error_reply(401, "send a key from `hyps key add` as 'Authorization: Bearer KEY'");
+  return error_reply(401,
+                     "send a password from `hyps access`, or a key from `hyps key add`, as "
+                     "'Authorization: Bearer KEY'; or list this client's address in the gateway's "
+                     "http_allow");
+}
+
+Error too_many_requests() {
+  return {ErrorKind::overloaded, "too many requests are already in progress; try again later"};
+}
+
+bool is_health_check(const std::string& path) {
+  return path == "/v2/health/live" || path == "/v2/health/ready" || path == "/v1/status/ping" ||
+         path == "/v1/server/status/ping";
 }
 
 http::Reply reply_for(const Error& error) {
@@ -81,7 +89,7 @@ http::Reply Api::relay_websocket(const http::Request& request) {
   if (*tunnel) return http::accept_websocket(request, "mqtt", **tunnel);
   const http::Address proxy{options_.broker.host, static_cast<int>(options_.websocket_port)};
   http::Reply reply{.text = {}, .tunnel = http::Tunnel{proxy}};
-  const Status trusted = check_websocket_origin(request, options_.dashboard_origins);
+  const Status trusted = http::check_websocket_origin(request, options_.dashboard_origins);
   // The broker's proxy may not know this gateway's dashboard_origins.
   if (trusted) reply.headers["Origin"] = "";
   // Without a password, nothing else keeps another site's page from a broker without the proxy.
@@ -99,14 +107,33 @@ http::Reply Api::act(const http::Request& request) {
   return reply;
 }
 
+// This needs no key, so a closed cluster tells neither its version nor what is wrong.
+http::Reply Api::check_health(const http::Request& request) {
+  if (request.path == "/v2/health/live") return json_reply({{"live", true}});
+  const bool is_ping = request.path.ends_with("/ping");
+  const bool is_bare = options_.requires_key();
+  Status status = check_hub();
+  if (status && !is_ping) status = check_readiness();
+  if (!status) return is_bare ? error_reply(503, kHubIsOffline) : reply_for(status.error());
+  if (!is_ping) return json_reply({{"ready", true}});
+  return json_reply({{"success", true}, {"message", is_bare ? "hyps" : "hyps " HYPS_VERSION}});
+}
+
 http::Reply Api::handle(const http::Request& request) {
   if (http::wants_websocket(request)) return relay_websocket(request);
   if (auto page = serve_dashboard(request)) return std::move(*page);
-  if ((request.method == "POST" || request.method == "OPTIONS") &&
-      request.path.starts_with(kActionPath)) {
-    return act(request);
-  }
-  if (request.path == "/v2/health/live") return json_reply({{"live", true}});
+  // Programs may call a closed cluster by any name, because a name alone gives them nothing.
+  const Status trusted = options_.requires_key() && !http::may_be_browser(request)
+                             ? Status()
+                             : http::check_site(request, options_.dashboard_origins);
+  const bool is_action = (request.method == "POST" || request.method == "OPTIONS") &&
+                         request.path.starts_with(kActionPath);
+  if (is_action && (trusted || sessions_.are_required())) return act(request);
+  // Another site knows no key, so a program that has one may resemble a browser.
+  const bool has_key = options_.requires_key() && request.header("origin").empty() &&
+                       authenticate(http::key_in(request));
+  if (!trusted && !has_key) return reply_for(trusted.error());
+  if (is_health_check(request.path)) return check_health(request);
   try {
     auto reply = admit(request);
     return reply ? std::move(*reply) : reply_for(reply.error());
@@ -116,15 +143,11 @@ http::Reply Api::handle(const http::Request& request) {
 }
 
 Result<http::Reply> Api::admit(const http::Request& request) {
-  HYPS_CHECK(check_hub());
-  if (request.path == "/v2/health/ready") {
-    HYPS_CHECK(check_readiness());
-    return json_reply({{"ready", true}});
+  std::optional<ApiKey> key = authenticate(http::key_in(request));
+  if (!key && http::is_in_networks(request.peer, options_.http_allow)) key = ApiKey();
+  if (const Status online = check_hub(); !online) {
+    return key ? online.error() : Error{ErrorKind::disconnected, kHubIsOffline};
   }
-  if (request.path == "/v1/status/ping" || request.path == "/v1/server/status/ping") {
-    return json_reply({{"success", true}, {"message", "hyps " HYPS_VERSION}});
-  }
-  std::optional<ApiKey> key = authenticate(secret_in(request));
   // DeepStack's clients put their key into the form.
   const bool has_form = request.method == "POST" && request.path.starts_with("/v1/vision/");
   if (!key && !has_form) return unauthorised();
@@ -137,18 +160,19 @@ Result<http::Reply> Api::admit(const http::Request& request) {
 
 Result<http::Reply> Api::post(const http::Request& request, std::optional<ApiKey> key,
                               bool has_form) {
-  const auto share = std::make_shared<RequestBudget::Share>(budget_);
+  auto share = std::make_shared<RequestBudget::Share>(key ? budget_ : keyless_budget_);
   const std::optional<Blob> body =
       request.read_body([&](std::size_t bytes) { return share->hold_request(bytes); });
   // If the body is missing for another reason, the server reports that one.
-  if (!body) {
-    return Error{ErrorKind::overloaded,
-                 "too many requests are already in progress; try again later"};
-  }
+  if (!body) return too_many_requests();
   auto form = has_form && !body->empty() ? http::parse_form(request.header("content-type"), *body)
                                          : http::Form();
-  if (!key && form) key = authenticate(std::string((*form)["api_key"].text()));
-  if (!key) return unauthorised();
+  if (!key) {
+    if (form) key = authenticate(std::string((*form)["api_key"].text()));
+    if (!key) return unauthorised();
+    share = std::make_shared<RequestBudget::Share>(budget_);
+    if (!share->hold_request(body->size())) return too_many_requests();
+  }
   if (!form) return form.error();
   const Milliseconds deadline = runtime::now().steady + Milliseconds(options_.deadline_ms);
   HYPS_TRY(http::Reply reply, route({request, *key, *body, *form, deadline}));
@@ -170,7 +194,7 @@ Status Api::check_readiness() {
 
 Status Api::check_hub() {
   if (!client_.is_hub_online()) {
-    return Error{ErrorKind::disconnected, "the hub or its broker is offline"};
+    return Error{ErrorKind::disconnected, kHubIsOffline};
   }
   const std::lock_guard lock(mutex_);
   return records_ ? Status() : Error{ErrorKind::disconnected, records_.error().message};

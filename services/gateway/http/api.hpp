@@ -39,6 +39,7 @@ class Api {
 
   http::Reply relay_websocket(const http::Request& request);
   http::Reply act(const http::Request& request);
+  http::Reply check_health(const http::Request& request);
   http::Reply handle(const http::Request& request);
   Result<http::Reply> admit(const http::Request& request);
   Result<http::Reply> post(const http::Request& request, std::optional<ApiKey> key, bool has_form);
@@ -66,6 +67,8 @@ class Api {
   Sessions sessions_;
   Actions actions_{options_, sessions_};
   RequestBudget budget_{options_.max_requests, 3 * options_.max_request_bytes};
+  // Forms that may turn out to have no key must not displace the other requests.
+  RequestBudget keyless_budget_{options_.max_requests, 2 * options_.max_request_bytes};
   std::mutex readiness_mutex_;  // Guards the next two.
   Status readiness_;
   Milliseconds readiness_expires_{0};

@@ -1,8 +1,9 @@
-// Logs people in to a secured cluster's dashboard, and connects them to the broker in their role.
+// Logs people in to a closed cluster's dashboard, and connects them to the broker in their role.
 // Thread-safe.
 #pragma once
 
 #include <condition_variable>
+#include <functional>
 #include <mutex>
 
 #include "common/api/admin/logins.hpp"
@@ -32,6 +33,9 @@ class Sessions {
   // password.
   Result<Json> log_in(const std::string& typed_name, const std::string& password,
                       const std::string& address);
+  // Exchanges a link's token for a session. The reply also has the login's `name`. Errors:
+  // unsupported, if the link has been used or has expired.
+  Result<Json> claim_link(const std::string& link, const std::string& address);
   Result<Json> log_out(const std::string& token);
   // Errors: unsupported, unless the session is valid; disconnected, while the gateway starts.
   Result<Person> person_with(const std::string& token);
@@ -44,8 +48,12 @@ class Sessions {
   [[nodiscard]] bool is_valid(const Logins& logins, const Session& session) const;
   Status count_attempt(Throttle& throttle, const std::string& address);
   Result<std::shared_ptr<const Logins>> logins();
-  // Stores or deletes a session, and waits until this gateway has learned of it.
-  Status put_session(const std::string& hash, const std::string& record);
+  // Deletes the sessions that have ended, and the oldest of this login above `limit` - 1.
+  Status make_room(const Logins& logins, const std::string& name, std::size_t limit);
+  using Condition = std::function<bool(const Logins&)>;
+  bool wait_until(Milliseconds timeout, const Condition& condition);
+  // Changes a record, and waits until this gateway has learned of it.
+  Status store(const std::string& key, const std::string& record, const Condition& is_stored);
 
   const PutRecord put_record_;
   const Options& options_;

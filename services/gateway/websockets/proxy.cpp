@@ -7,12 +7,12 @@
 #include <atomic>
 #include <cctype>
 
+#include "common/cluster/http/origin.hpp"
 #include "common/cluster/http/socket.hpp"
 #include "common/cluster/http/websocket.hpp"
 #include "common/cluster/transport/announcement.hpp"
 #include "services/gateway/http/api.hpp"
 #include "services/gateway/http/dashboard.hpp"
-#include "services/gateway/http/origin.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -72,7 +72,7 @@ bool admits_other_origin(const http::Address& broker, const std::string& query) 
 http::Reply WebSocketProxy::operator()(const http::Request& request) const {
   const bool is_websocket = http::wants_websocket(request);
   if (request.method == "GET" && !is_websocket) return serve_file(files, request.path);
-  const Status trusted = check_websocket_origin(request, trusted_origins);
+  const Status trusted = http::check_websocket_origin(request, trusted_origins);
   if (!trusted && !admits_other_origin(broker, request.query)) {
     return error_reply(403, trusted.error().message);
   }

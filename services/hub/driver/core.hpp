@@ -62,6 +62,7 @@ class Core {
   // made of. All others wait until every write before them is answered.
   static bool overlaps(const Event& event);
   [[nodiscard]] const State& state() const { return state_; }
+  [[nodiscard]] const ClientRecords& client_records() const { return api_.records; }
 
  private:
   friend struct Handle;

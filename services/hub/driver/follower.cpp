@@ -30,9 +30,9 @@ class Follower {
         node_(node),
         host_({.status_topic = {}, .tick = Milliseconds(20), .goodbye_ms = 100}, std::move(bus)),
         endpoint_(
-            config.metrics_address, static_cast<int>(config.metrics_port),
-            [this](auto work) { host_.post(std::move(work)); },
-            [this](const auto& path) { return reply_as_follower(announced_, path); }) {}
+            config, [this](auto work) { host_.post(std::move(work)); },
+            [this](const auto& path) { return reply_as_follower(announced_, path); },
+            [this] { return node_.mirrored_records(); }) {}
 
   void run(const std::atomic<bool>& stopped) {
     if (session_.name().empty()) host_.subscribe(bus::kAllInputs);

@@ -83,6 +83,7 @@ class Rounds {
   void end();
 
   [[nodiscard]] const State& state() const { return core_.state(); }
+  [[nodiscard]] const ClientRecords& client_records() const { return core_.client_records(); }
 
  private:
   friend struct Act;

@@ -89,9 +89,9 @@ Shell::Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::
       earlier_claims_(remember_claim(*store_, claim_)),
       pulse_(std::move(pulse)),
       endpoint_(
-          config_.metrics_address, static_cast<int>(config_.metrics_port),
-          [this](auto work) { host_.post(std::move(work)); },
-          [this](const auto& path) { return reply_to(rounds_.state(), host_.load(), path); }) {}
+          config_, [this](auto work) { host_.post(std::move(work)); },
+          [this](const auto& path) { return reply_to(rounds_.state(), host_.load(), path); },
+          [this] { return rounds_.client_records().all(); }) {}
 
 Rounds::Ports Shell::ports(std::string alias_key) {
   return {.bus = host_,
