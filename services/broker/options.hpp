@@ -7,9 +7,8 @@
 
 namespace hyps::broker {
 
-inline constexpr const char* kPluginFile = "hyps-broker.so";
 // The launcher subscribes this absent client to the statistics, so that the plugin sees them.
-inline constexpr const char* kStatisticsClient = "hyps-broker-statistics";
+inline constexpr const char* kStatisticsClient = "hyps:@statistics";
 inline constexpr const char* kUptimeTopic = "$SYS/broker/uptime";
 inline constexpr const char* kStoredTopic = "$SYS/broker/store/messages/count";
 inline constexpr const char* kStoredBytesTopic = "$SYS/broker/store/messages/bytes";
@@ -25,9 +24,11 @@ struct Options {
   std::int64_t max_queued_bytes = INT64_MAX;
   std::int64_t max_queued_messages = INT64_MAX;
   std::int64_t max_inflight_bytes = INT64_MAX;
+  std::string access_folder = {};  // From kAccessSetting. It is empty if the broker is open.
+  std::string received_policy = {};
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Options, input_session, session_file, is_file_lasting,
                                    has_other_plugins, memory_bytes, max_queued_bytes,
-                                   max_queued_messages, max_inflight_bytes)
+                                   max_queued_messages, max_inflight_bytes, received_policy)
 
 }  // namespace hyps::broker

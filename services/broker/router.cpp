@@ -104,6 +104,12 @@ bool Router::may_read(const Client& client, std::string_view topic, std::string_
   return !is_refused_;
 }
 
+void Router::on_forbidden(const Client& client, std::string_view topic, std::string_view payload) {
+  subscribers_.see(client);
+  if (is_result_ && payload.data() == routed_payload_ && topic == routed_topic_)
+    subscribers_.withhold(client);
+}
+
 void Router::on_subscribe(const Client& client, const std::string& filter, int qos) {
   settle();
   if (filter == bus::plugin::kReportTopic) report_readers_.emplace(client.id);

@@ -9,7 +9,9 @@ namespace hyps::broker {
 class Router {
  public:
   Router(Options options, const std::vector<bus::plugin::Session>& restored)
-      : options_(std::move(options)), inputs_(options_), subscribers_(restored) {}
+      : options_(std::move(options)),
+        inputs_(options_),
+        subscribers_(restored, !options_.access_folder.empty()) {}
 
   // Whether on_message() needs the properties of a message on this topic.
   static bool needs_properties(std::string_view topic);
@@ -18,6 +20,11 @@ class Router {
   std::string on_message(const Client& sender, const bus::Message& message);
   // Returns false to withhold a message. True leaves the decision to the access list.
   bool may_read(const Client& client, std::string_view topic, std::string_view payload);
+  // The gate has withheld a message, so may_read() is not called.
+  void on_forbidden(const Client& client, std::string_view topic, std::string_view payload);
+  [[nodiscard]] std::string_view keeper_of(std::string_view id) const {
+    return subscribers_.user_of(id);
+  }
   void on_subscribe(const Client& client, const std::string& filter, int qos);
   void on_unsubscribe(const Client& client, const std::string& filter);
   void on_disconnect(const Client& client);

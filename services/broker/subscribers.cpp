@@ -12,7 +12,8 @@ using bus::plugin::kUnknown;
 
 constexpr std::size_t kMaxSessionBytes = 8U << 10U;  // It limits the names and filters.
 constexpr std::size_t kMaxUnconfirmed = 50'000;      // More than a queue holds.
-// The access list may withhold some results from a wildcard, which makes counting them unreliable.
+// A user's own access list may withhold some results from a wildcard, which makes counting them
+// unreliable.
 constexpr Milliseconds kWildcardMargin{120'000};
 // With a longer backlog of other messages, a queue might drop results.
 constexpr Milliseconds kShortBacklog{2000};
@@ -51,7 +52,8 @@ bool may_miss_by_rights(const bus::plugin::Session& session) {
 
 }  // namespace
 
-Subscribers::Subscribers(const std::vector<bus::plugin::Session>& restored) {
+Subscribers::Subscribers(const std::vector<bus::plugin::Session>& restored, bool has_gate)
+    : has_gate_(has_gate) {
   for (const auto& session : restored) subscribers_[session.id] = {session};
 }
 
@@ -67,14 +69,17 @@ void Subscribers::set_time(Milliseconds steady, std::int64_t day) {
 
 Subscribers::Subscriber* Subscribers::find(const Client& client) {
   const auto found = subscribers_.find(client.id);
-  return found == subscribers_.end() || found->second.user != client.user ? nullptr
-                                                                          : &found->second;
+  return found == subscribers_.end() ? nullptr : &found->second;
+}
+
+std::string_view Subscribers::user_of(std::string_view id) const {
+  const auto found = subscribers_.find(id);
+  return found == subscribers_.end() ? std::string_view() : found->second.user;
 }
 
 Subscribers::Subscriber* Subscribers::add(const Client& client) {
   if (client.id.size() + client.user.size() > kMaxSessionBytes) return nullptr;
   const std::string id(client.id);
-  subscribers_.erase(id);  // Another user may have had this ID.
   if (subscribers_.size() >= bus::plugin::kMaxSessions) {
     const auto oldest = std::ranges::min_element(subscribers_, {}, [](const auto& entry) {
       const Subscriber& one = entry.second;
@@ -85,21 +90,22 @@ Subscribers::Subscriber* Subscribers::add(const Client& client) {
     end(oldest->second);
   }
   Subscriber& added = subscribers_[id] = {{id, std::string(client.user)}};
-  added.is_new = ended_.erase(added.key()) > 0 || client.starts_clean;
+  added.is_new = ended_.erase(added.id) > 0 || client.starts_clean;
   added.may_be_transient = client.starts_clean;
   return &added;
 }
 
 void Subscribers::end(const Subscriber& subscriber) {
-  if (ended_.size() < bus::plugin::kMaxSessions) ended_.insert(subscriber.key());
+  if (ended_.size() < bus::plugin::kMaxSessions) ended_.insert(subscriber.id);
   subscribers_.erase(std::string(subscriber.id));
   is_urgent_ = true;
 }
 
 void Subscribers::see(const Client& client) {
   Subscriber* one = find(client);
-  if (one == nullptr || client.connection == nullptr || client.connection == one->connection)
-    return;
+  if (one == nullptr || client.connection == nullptr) return;
+  one->user = client.user;  // Mosquitto gives the session to whoever is admitted with its ID.
+  if (client.connection == one->connection) return;
   if (client.starts_clean) return end(*one);
   one->connection = client.connection;
   one->is_connected = true;
@@ -182,7 +188,7 @@ void Subscribers::begin_result(std::string topic, const bus::plugin::Mark& mark)
   follow_run(mark.run);
   latest_ = std::max(latest_, mark.number);
   result_ = {std::move(topic), mark};
-  for (auto& [id, one] : subscribers_) one.was_offered = one.has_taken = false;
+  for (auto& [id, one] : subscribers_) one.was_offered = one.has_taken = one.is_forbidden = false;
 }
 
 bool Subscribers::may_receive(const Client& client) {
@@ -205,12 +211,16 @@ bool Subscribers::may_receive(const Client& client) {
   return true;
 }
 
+void Subscribers::withhold(const Client& client) {
+  if (Subscriber* one = find(client)) one->is_forbidden = true;
+}
+
 void Subscribers::end_result() {
   const auto result = std::exchange(result_, std::nullopt);
   if (!result) return;
   for (auto at = subscribers_.begin(); at != subscribers_.end();) {
     Subscriber& one = (at++)->second;
-    if (!queues(one, result->topic)) {
+    if (one.is_forbidden || !queues(one, result->topic)) {
       if (one.position >= result->mark.after)
         one.position = std::max(one.position, result->mark.number);
     } else if (!one.was_offered && one.may_be_transient) {
@@ -229,7 +239,7 @@ void Subscribers::resume(const bus::plugin::Resume& resume) {
   latest_ = std::max(latest_, resume.latest);
   ended_.clear();
   for (auto& [id, one] : subscribers_) {
-    const auto found = resume.acknowledged.find(one.key());
+    const auto found = resume.acknowledged.find(one.id);
     if (found == resume.acknowledged.end()) continue;
     one.is_new = false;
     one.position = std::max(one.position, found->second);
@@ -243,7 +253,8 @@ void Subscribers::resume(const bus::plugin::Resume& resume) {
 void Subscribers::confirm(std::size_t held) {
   for (auto& [id, one] : subscribers_) {
     if (!one.is_connected) continue;
-    const Milliseconds before = may_miss_by_rights(one) ? now_ - kWildcardMargin : now_;
+    const Milliseconds before =
+        !has_gate_ && may_miss_by_rights(one) ? now_ - kWildcardMargin : now_;
     while (one.unconfirmed.size() > held && one.unconfirmed.front().time <= before) {
       one.unconfirmed.pop_front();
       is_urgent_ = true;

@@ -23,7 +23,8 @@ struct Client {
 
 class Subscribers {
  public:
-  explicit Subscribers(const std::vector<bus::plugin::Session>& restored);
+  // With a gate, withhold() reports every result that a session may not read.
+  explicit Subscribers(const std::vector<bus::plugin::Session>& restored, bool has_gate = false);
 
   void set_time(Milliseconds steady, std::int64_t day);
   // Any access check shows whether its client is connected.
@@ -35,6 +36,7 @@ class Subscribers {
   // The broker routes a marked result between these two calls.
   void begin_result(std::string topic, const bus::plugin::Mark& mark);
   [[nodiscard]] bool may_receive(const Client& client);
+  void withhold(const Client& client);
   void end_result();
   void note_other_message(const Client& client, std::size_t bytes);
 
@@ -42,6 +44,8 @@ class Subscribers {
   // The broker holds no more than this many messages for all its clients.
   void confirm(std::size_t held);
 
+  // It is empty unless a persistent session has this client ID.
+  [[nodiscard]] std::string_view user_of(std::string_view id) const;
   [[nodiscard]] bus::plugin::Report report() const;
   [[nodiscard]] std::vector<bus::plugin::Session> to_save() const;
   // Whether something has happened that the hub should hear of at once.
@@ -62,9 +66,10 @@ class Subscribers {
     // An estimate of the time that its client will need for the other messages in its queue.
     Milliseconds backlog{0};
     Milliseconds ready_at{0};
-    // These two refer to the result that is being routed.
+    // These three refer to the result that is being routed.
     bool was_offered = false;
     bool has_taken = false;
+    bool is_forbidden = false;
   };
   struct Result {
     std::string topic;
@@ -78,6 +83,7 @@ class Subscribers {
   void follow_run(std::int64_t run);
   [[nodiscard]] bool is_current(const Subscriber& subscriber) const;
 
+  const bool has_gate_;
   std::map<std::string, Subscriber, std::less<>> subscribers_;  // By client ID.
   std::set<std::string> ended_;
   std::optional<Result> result_;

@@ -59,6 +59,7 @@ void add_describe(Cli& cli);
 void add_logs(Cli& cli);
 void add_backup(Cli& cli);
 void add_certs(Cli& cli);
+void add_access(Cli& cli);
 void add_camera(Cli& cli);
 void add_accelerator(Cli& cli);
 void add_setup(Cli& cli);

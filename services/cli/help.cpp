@@ -6,7 +6,8 @@ void arrange_help(const Arguments& hyps) {
   hyps.group("Get started", {"up", "models", "deploy", "infer", "status", "watch", "help"});
   hyps.group("Inspect a cluster", {"get", "describe", "logs"});
   hyps.group("Manage models and cameras", {"camera", "accelerator", "remove", "export", "apply"});
-  hyps.group("Set up a permanent cluster", {"init", "join", "leave", "certs", "login", "key"});
+  hyps.group("Set up a permanent cluster",
+             {"init", "join", "leave", "access", "certs", "login", "key"});
   hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
   hyps.group("Work with model files",
              {"run", "inspect", "plan", "partition", "verify", "bench", "profile", "make-model"});
@@ -26,7 +27,7 @@ void arrange_help(const Arguments& hyps) {
     hyps.list_first(path, {"--model", "--fps", "--only", "--webhook", "--zone", "--line"});
 
   hyps.name_values("FILE", {"--labels", "--preprocess", "--save", "--coco", "--svg", "--chart",
-                            "--trace", "--expected", "--known", "--broker-settings"});
+                            "--trace", "--expected", "--known", "--broker-settings", "--cafile"});
   hyps.name_values("FOLDER", {"--dir", "--folder", "--draw", "--identity", "--gateway-identity"});
   hyps.name_values("PATH", {"--output", "--calibrate"});
   hyps.name_values("NAME", {"--name", "--model", "--camera", "--worker", "--source", "--project",
@@ -71,9 +72,12 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("certs init", "hyps certs init --folder certs");
   hyps.example("certs issue", "sudo hyps certs issue pi2 --as worker");
   hyps.example("certs revoke", "sudo hyps certs revoke pi2");
-  hyps.example("certs apply", "sudo hyps certs apply policy");
   hyps.example("certs upgrade", "sudo hyps certs upgrade");
-  hyps.example("certs acl", "hyps certs acl hyps=hub alice=user");
+  hyps.example("access", "sudo hyps access");
+  hyps.example("access add", "sudo hyps access add doorbell --model shapes");
+  hyps.example("access revoke", "sudo hyps access revoke doorbell");
+  hyps.example("access list", "sudo hyps access list");
+  hyps.example("access exposed", "hyps access exposed");
   hyps.example("certs topics", "hyps certs topics");
   hyps.example("certs", "sudo hyps certs issue alice");
   hyps.example("camera", "hyps camera list");

@@ -9,7 +9,7 @@ namespace hyps::control {
 
 struct AccessFiles {
   std::filesystem::path installed;  // It is empty unless the cluster has certificates.
-  std::filesystem::path pending;    // A newer policy is left here, for root to install.
+  std::filesystem::path received;   // The broker finds a later policy here.
 };
 
 class AccessSync {
@@ -20,12 +20,10 @@ class AccessSync {
   void step(Etcd& etcd, Milliseconds now);
 
  private:
-  Status reconcile(Etcd& etcd, Milliseconds now);
+  Status reconcile(Etcd& etcd);
 
   const AccessFiles files_;
   Milliseconds next_check_{0};
-  std::string pending_version_;
-  Milliseconds pending_since_{0};
 };
 
 }  // namespace hyps::control

@@ -116,7 +116,7 @@ Status work(const MemberOptions& options, const std::string& arithmetic, const C
 // Beside the manager's own connection.
 bus::MqttOptions client_options(const MemberOptions& options) {
   bus::MqttOptions mqtt = service::mqtt_options("manager", options.manager, options.own, "group");
-  mqtt.client_id = fmt::format("hyps-group-{}", options.manager);
+  mqtt.client_id = service::client_id(options.own, "hyps-group-" + options.manager);
   mqtt.will_topic.clear();
   mqtt.will_payload.clear();
   return mqtt;

@@ -340,8 +340,8 @@ Result<nlohmann::json> Client::exchange(const bus::Message& message, std::uint64
 Result<nlohmann::json> Client::query(const std::string& what, const std::string& name,
                                      Milliseconds timeout) {
   auto reply = request(protocol::Query{0, what, name}, timeout);
-  if (options_.user.empty() || !is_forbidden(bus::outbox(self_))) return reply;
-  // A guest may not send requests, but may use the public query topic.
+  if (!is_forbidden(bus::outbox(self_))) return reply;
+  // Users and guests may not send requests, but may use the public query topic.
   return public_query({{"what", what}, {"name", printable(name)}}, timeout);
 }
 
@@ -535,12 +535,8 @@ std::optional<Blob> Client::infer(const protocol::Submit& image, Milliseconds ti
   return std::nullopt;
 }
 
-std::string Client::input_topic(const ModelName& model) const {
-  return bus::input_topic(model, is_valid_name(options_.user) ? options_.user : "");
-}
-
 Status Client::check_access(const ModelName& model) const {
-  if (!is_forbidden(input_topic(model))) return {};
+  if (!is_forbidden(bus::input_topic(model))) return {};
   return Error{ErrorKind::unsupported,
                (options_.user.empty() ? "an anonymous client" : options_.user) +
                    " may not use the model '" + model.text +
@@ -553,7 +549,7 @@ Result<bool> Client::publish_input(const protocol::Submit& picture, Properties p
                                        {"keep", picture.keep},
                                        {"source", picture.source},
                                        {"name", picture.name}});
-  const Status status = bus_->publish({.topic = input_topic(picture.model),
+  const Status status = bus_->publish({.topic = bus::input_topic(picture.model),
                                        .payload = picture.picture,
                                        .response_topic = picture.answer_topic,
                                        .correlation = picture.job.text,

@@ -91,7 +91,6 @@ class Client {
   [[nodiscard]] Status check_access(const ModelName& model) const;
 
   Status publish(bus::Message message);
-  [[nodiscard]] std::string input_topic(const ModelName& model) const;
   // Whether the broker has refused the latest message on this topic since it connected.
   [[nodiscard]] bool was_refused(const std::string& topic) const;
   // For answers to images: messages on answer_topic(), and on watched ones.

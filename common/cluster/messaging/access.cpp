@@ -1,9 +1,7 @@
 #include "common/cluster/messaging/access.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <sstream>
+#include <array>
 
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/transport/bus.hpp"
@@ -15,11 +13,11 @@ namespace {
 using Kinds = std::vector<std::string>;
 
 const Kinds kNobody{};
-const Kinds kServices{"manager", "voter", "worker"};
-const Kinds kPeople{"operator", "user", "guest"};
-const Kinds kAskers{"operator", "user"};  // of models
+const Kinds kPeople{"operator", "user", "home-assistant", "guest"};
+const Kinds kAskers{"operator", "user", "home-assistant"};  // of models
 // A manager whose cluster is a worker of another one asks its own hub as an operator does.
-const Kinds kAnswered{"operator", "user", "guest", "manager", "gateway"};
+const Kinds kAnswered{"operator", "user", "home-assistant", "guest", "manager", "gateway"};
+constexpr bool kOfAllModels = true;
 
 // Where the hub sends what somebody asked for.
 constexpr const char* kOwnAnswers = "hyps/c/NAME/#";
@@ -27,15 +25,15 @@ constexpr const char* kOwnAnswers = "hyps/c/NAME/#";
 // The hub, which all goes through, may write and read everything.
 const std::vector<Right>& table() {
   static const std::vector<Right> all{
-      {"hyps/MODEL/input/NAME", kAskers, kNobody,
-       "images from a named sender, and requests for missed results"},
-      {"hyps/MODEL/input", {"operator"}, kNobody, "images without a sender"},
+      {"hyps/MODEL/input/#", kAskers, kNobody, "images, and requests for missed results"},
       {"hyps/MODEL/output", kNobody, kAskers, "results"},
       {"hyps/MODEL/output/short", kNobody, kAskers, "short results"},
       {"hyps/MODEL/events", kNobody, kAskers, "job events"},
       {"hyps/status", kNobody, kPeople, "cluster status"},
-      {"hyps/query", {"operator", "guest"}, kNobody, "queries, including all jobs and results"},
+      {"hyps/query", kPeople, kNobody, "queries; only operators and guests get pictures",
+       kOfAllModels},
       {kOwnAnswers, kNobody, kAnswered, "results and replies for one client"},
+      {kFreeReplies, kNobody, kAskers, "results and replies on a response topic", kOfAllModels},
       {"hyps/c/hyps-operator/#", kNobody, {"operator"}, "replies for operators' dashboards"},
       {"hyps/c/hyps-guest/#", kNobody, {"guest"}, "replies for guests' dashboards"},
       {"hyps/c/NAME/+/out",
@@ -46,7 +44,10 @@ const std::vector<Right>& table() {
        {"operator", "manager", "gateway"},
        kNobody,
        "ON or OFF for a camera"},
-      {"answers/NAME/#", kNobody, {"operator", "user", "manager"}, "results on a response topic"},
+      {"answers/NAME/#",
+       kNobody,
+       {"operator", "user", "home-assistant", "manager"},
+       "results for one client"},
       {"hyps/w/NAME/in", kNobody, {"worker"}, "a worker's tasks and their inputs"},
       {"hyps/w/NAME/out", {"worker"}, kNobody, "a worker's results"},
       {"hyps/w/NAME/beat", {"worker"}, kNobody, "a worker's heartbeats"},
@@ -61,22 +62,24 @@ const std::vector<Right>& table() {
       {"hyps/gateway/+/status", kNobody, {"gateway"}, "online status"},
       {"hyps/gateway/NAME/beat", {"gateway"}, kNobody, "a gateway's heartbeats"},
       {"hyps/gateway/+/beat", kNobody, {"gateway", "operator"}, "heartbeats of all gateways"},
-      {"hyps/camera/+/state", {"gateway"}, {"operator", "guest"}, "a camera's health"},
-      {"hyps/camera/+/result", {"gateway"}, {"operator", "guest"}, "a camera's filtered results"},
-      {"hyps/camera/+/events", {"gateway"}, {"operator", "guest"}, "a camera's events"},
-      {"hyps/hub/+/status",
-       kNobody,
-       {"manager", "voter", "worker", "gateway", "home-assistant"},
-       "online status"},
+      {"hyps/camera/+/state", {"gateway"}, kPeople, "a camera's health", kOfAllModels},
+      {"hyps/camera/+/result", {"gateway"}, kPeople, "a camera's filtered results", kOfAllModels},
+      {"hyps/camera/+/events", {"gateway"}, kPeople, "a camera's events", kOfAllModels},
+      {"hyps/hub/+/status", kNobody, {"manager", "voter", "worker", "gateway"}, "online status"},
       {"hyps/hub/control",
        kNobody,
-       {"manager", "worker", "gateway", "operator", "user", "guest"},
+       {"manager", "worker", "gateway", "operator", "user", "home-assistant", "guest"},
        "the control nodes and their leader"},
       {"hyps/+/+/status", kNobody, kPeople, "online status of all services"},
       {"homeassistant/#",
        {"home-assistant", "gateway"},
        {"home-assistant", "gateway"},
-       "Home Assistant discovery and sensors"},
+       "Home Assistant's discovery and sensors, also under another prefix"},
+      {kForeignTopics,
+       kAskers,
+       {"operator", "user", "home-assistant", "gateway"},
+       "your own messages and response topics",
+       kOfAllModels},
   };
   return all;
 }
@@ -90,19 +93,13 @@ bool has(const Kinds& kinds, const std::string& kind) {
   return std::find(kinds.begin(), kinds.end(), kind) != kinds.end();
 }
 
-std::string lines_for(const Holder& holder) {
-  if (holder.kind == "hub") return "topic readwrite #\n";
-  std::string lines;
-  for (const Right& right : rights()) {
-    const bool writes = has(right.writers, holder.kind);
-    const bool reads = has(right.readers, holder.kind);
-    if (!writes && !reads) continue;
-    const std::string access = writes && reads ? "readwrite" : writes ? "write" : "read";
-    for (const std::string& topic : topics_for(right, holder)) {
-      lines += fmt::format("topic {} {}\n", access, topic);
-    }
-  }
-  return lines;
+// The wildcard for a model must not match the topics of a worker or a camera that is called input.
+bool names_model(const std::string& topic) {
+  const std::size_t second = topic.find('/') + 1;
+  return !is_reserved(ModelName(topic.substr(second, topic.find('/', second) - second))) &&
+         (matches("hyps/+/output/short", topic) ||
+          !std::ranges::any_of(std::array{kAllStatus, "hyps/camera/+/+", "hyps/gateway/+/+"},
+                               [&](const char* filter) { return matches(filter, topic); }));
 }
 
 }  // namespace
@@ -127,49 +124,40 @@ std::string user_of_connection(const std::string& holder, const std::string& con
   return holder + (connection == kInputConnection ? "@" : "-") + connection;
 }
 
-std::vector<std::string> topics_for(const Right& right, const Holder& holder) {
-  const std::string topic = with(right.topic, kOwnName, holder.name);
-  if (topic.find(kModel) == std::string::npos) return {topic};
-  if (holder.models.empty()) return {with(topic, kModel, "+")};
-  std::vector<std::string> topics;
-  for (const std::string& model : holder.models) topics.push_back(with(topic, kModel, model));
-  return topics;
+std::string classify(const std::string& topic, const certs::Policy& policy) {
+  const auto is_taken = [&](std::size_t at) {
+    const std::string name = topic.substr(at, topic.find('/', at) - at);
+    return name.starts_with("hyps-") || policy.users.contains(name);
+  };
+  if (constexpr std::string_view kClients = "hyps/c/"; topic.starts_with(kClients))
+    return is_taken(kClients.size()) || belongs_to_cluster(topic) ? topic : kFreeReplies;
+  if (topic.starts_with("hyps/") || topic.starts_with("homeassistant/") || topic.starts_with('$'))
+    return topic;
+  if (const std::size_t at = topic.find("/device/hyps"); at != std::string::npos)
+    return "homeassistant" + topic.substr(at);
+  constexpr std::string_view kAnswers = "answers/";
+  return topic.starts_with(kAnswers) && is_taken(kAnswers.size()) ? topic : kForeignTopics;
 }
 
-std::string access_list(const std::vector<Holder>& holders) {
-  std::string list = "# Made by `hyps certs`; changes are lost.\n";
-  for (const Holder& holder : holders) {
-    const std::string lines = lines_for(holder);
-    list += fmt::format("\n# {}\nuser {}\n{}", holder.kind, holder.name, lines);
-    for (const std::string& connection : connections_of(holder.kind)) {
-      const std::string user = user_of_connection(holder.name, connection);
-      if (std::ranges::count(holders, user, &Holder::name) > 0) continue;
-      list += fmt::format("user {}\n{}", user, lines);
+Permissions::Permissions(const certs::Holder& holder) : is_hub_(holder.role == "hub") {
+  for (const Right& right : table()) {
+    if (right.needs_all_models && !holder.models.empty()) continue;
+    const bool is_of_model = std::string_view(right.topic).find(kModel) != std::string::npos;
+    for (const std::string& model :
+         is_of_model && !holder.models.empty() ? holder.models : Kinds{"+"}) {
+      const Filter filter{
+          is_of_model ? with(right.topic, kModel, model) : with(right.topic, kOwnName, holder.name),
+          is_of_model};
+      if (has(right.writers, holder.role)) written_.push_back(filter);
+      if (has(right.readers, holder.role)) read_.push_back(filter);
     }
   }
-  return list;
 }
 
-// Who may read or write a camera's results may do so with its events, and who may send commands may
-// switch it. Readers of a model's results may read its short results.
-std::string upgraded_access_list(const std::string& list) {
-  const bool has_events = list.find("hyps/camera/+/events") != std::string::npos;
-  const bool has_switch = list.find("hyps/camera/+/switch") != std::string::npos;
-  const bool has_short = list.find("/output/short") != std::string::npos;
-  std::string upgraded;
-  std::istringstream lines(list);
-  for (std::string line; std::getline(lines, line);) {
-    upgraded += line + "\n";
-    const std::string added = with(line, " hyps/camera/+/result", " hyps/camera/+/events");
-    if (!has_events && added != line) upgraded += added + "\n";
-    if (!has_short && line.starts_with("topic read hyps/") && line.ends_with("/output")) {
-      upgraded += line + "/short\n";
-    }
-    if (!has_switch && line.starts_with("topic write hyps/c/") && line.ends_with("/+/out")) {
-      upgraded += "topic write hyps/camera/+/switch\n";
-    }
-  }
-  return upgraded.size() > list.size() + 1 ? upgraded : list;
+bool Permissions::allows(const std::vector<Filter>& filters, const std::string& topic) const {
+  return is_hub_ || std::ranges::any_of(filters, [&](const Filter& filter) {
+           return matches(filter.text, topic) && (!filter.is_of_model || names_model(topic));
+         });
 }
 
 bool belongs_to_cluster(const std::string& topic) {

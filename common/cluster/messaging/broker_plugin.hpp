@@ -58,8 +58,6 @@ struct Session {
   // Its client started clean, and MQTT 5 does not show a plugin whether the session expires.
   bool may_be_transient = false;
 
-  // The broker allows no control characters in either part.
-  [[nodiscard]] std::string key() const { return user + '\n' + id; }
   bool operator==(const Session&) const = default;
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Session, id, user, filters, seen_day, acknowledged,
@@ -70,7 +68,7 @@ struct Report {
   Position latest = 0;              // The latest result that the broker has heard of.
   Position wants_after = kUnknown;  // A session is ready for the results after this one.
   std::vector<Session> sessions = {};
-  std::vector<std::string> ended = {};  // The keys of sessions that their clients have given up.
+  std::vector<std::string> ended = {};  // The IDs of sessions that their clients have given up.
   bool keeps_sessions = false;          // The broker has a lasting folder.
   // What a session's queue holds.
   std::int64_t max_bytes = 0;
@@ -88,7 +86,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Report, run, latest, wants_after
 struct Resume {
   std::int64_t run = 0;
   Position latest = 0;
-  std::map<std::string, Position> acknowledged = {};  // By the session's key.
+  std::map<std::string, Position> acknowledged = {};  // By the session's ID.
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Resume, run, latest, acknowledged)
 

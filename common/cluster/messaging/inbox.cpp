@@ -1,8 +1,10 @@
 #include "common/cluster/messaging/inbox.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
+#include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/parcel.hpp"
 #include "common/cluster/protocol/codec.hpp"
 
@@ -127,7 +129,10 @@ void Inbox::take_input(const InputTopic& to, Message message) {
   input.job_id = message.property("job-id");
   input.source = message.property("source");
   if (input.source.empty() || to.source.find('/') != std::string::npos) input.source = to.source;
-  input.user = to.source;
+  // The broker's plugin appends the property, after any that the sender has made up.
+  for (const auto& [key, value] : message.properties) {
+    if (key == kSenderProperty) input.user = value;
+  }
   input.is_retained = message.published_retained;
   input.keep = message.property("keep");
   input.name = message.property("name");
@@ -142,11 +147,14 @@ void Inbox::take_input(const InputTopic& to, Message message) {
 
 void Inbox::take_query(Message message) {
   if (message.retained) return take_(FrameDropped{kQueries, "queries must not be retained"});
+  const bool is_public = std::ranges::any_of(
+      message.properties, [](const auto& one) { return one.first == kPublicProperty; });
   take_(UserQuery{std::move(message.payload),
                   std::move(message.response_topic),
                   std::move(message.correlation),
                   {},
-                  message.topic != kQueries});
+                  message.topic != kQueries && !is_public,
+                  is_public});
 }
 
 // A service's last will counts only if it is from the process that has last said "online".

@@ -51,7 +51,7 @@ struct UserInput {  // an image, on its model's topic or in a client's chunks
   std::string source = {};      // whose pictures it is one of
   std::string keep = {};        // "all", "newest"; empty: as the model's are
   std::string name = {};        // of the picture, for people
-  std::string user = {};        // the level of the topic at which the broker holds who sends it
+  std::string user = {};        // Its sender, if the broker knows that.
   std::string durability = {};  // "full" or "none"; empty for the model's setting.
   std::string outputs = {};     // "keep" stores the raw outputs.
   bool is_retained = false;     // It was published with the retain flag.
@@ -69,6 +69,7 @@ struct UserQuery {  // on kQueries
   std::string correlation;
   std::optional<HistoryRequest> history = {};  // Replaces the text; arrives on an input topic.
   bool is_from_operator = false;               // It came on a client's topic for commands.
+  bool is_public = false;                      // See kPublicProperty.
 };
 struct ForeignMessage {  // On a subscribed topic outside hyps/, or under hyps/gateway/.
   std::string topic;

@@ -34,7 +34,6 @@ using nlohmann::json;
 
 constexpr std::size_t kMaxFile = 4U << 20U;
 constexpr long kVersion3 = 2;  // as X.509 counts
-constexpr long kVersion2 = 1;
 constexpr int kSerialBits = 127;
 constexpr int kAuthorityDays = 36'500;
 // 2026-12-01. A clock that shows an earlier time has not been set.
@@ -53,8 +52,6 @@ using Key = std::unique_ptr<EVP_PKEY, Freer<EVP_PKEY_free>>;
 using Certificate = std::unique_ptr<X509, Freer<X509_free>>;
 using Crl = std::unique_ptr<X509_CRL, Freer<X509_CRL_free>>;
 using Number = std::unique_ptr<BIGNUM, Freer<BN_free>>;
-using Integer = std::unique_ptr<ASN1_INTEGER, Freer<ASN1_INTEGER_free>>;
-using Time = std::unique_ptr<ASN1_TIME, Freer<ASN1_TIME_free>>;
 using DigestContext = std::unique_ptr<EVP_MD_CTX, Freer<EVP_MD_CTX_free>>;
 using Memory = std::unique_ptr<BIO, Freer<BIO_free_all>>;
 
@@ -143,8 +140,8 @@ Result<Certificate> new_certificate(EVP_PKEY* key, const std::string& name, cons
   return made;
 }
 
-std::string serial_of(const X509* certificate) {
-  const Number serial(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
+std::string serial_text(const ASN1_INTEGER* number) {
+  const Number serial(ASN1_INTEGER_to_BN(number, nullptr));
   char* digits = BN_bn2hex(serial.get());
   std::string text = digits;
   OPENSSL_free(digits);
@@ -216,20 +213,6 @@ Result<Certificate> sign(const Signer& signer, EVP_PKEY* key, const std::string&
   return made;
 }
 
-Status revoke_in(X509_CRL* list, const std::string& serial) {
-  BIGNUM* digits = nullptr;
-  BN_hex2bn(&digits, serial.c_str());
-  const Number number(digits);
-  const Integer integer(BN_to_ASN1_INTEGER(number.get(), nullptr));
-  const Time since(ASN1_TIME_set(nullptr, 0));
-  X509_REVOKED* entry = X509_REVOKED_new();
-  X509_REVOKED_set_serialNumber(entry, integer.get());
-  X509_REVOKED_set_revocationDate(entry, since.get());
-  if (X509_CRL_add0_revoked(list, entry) == 1) return {};
-  X509_REVOKED_free(entry);
-  return failed("revoke a certificate");
-}
-
 }  // namespace
 
 bool is_login_role(const std::string& role) { return std::ranges::count(kLoginRoles, role) > 0; }
@@ -255,7 +238,6 @@ Result<Authority> Authority::create(const fs::path& folder) {
   HYPS_CHECK(write_certificate(folder / "ca.crt", ca));
   Authority authority(folder);
   HYPS_CHECK(authority.save());
-  HYPS_CHECK(authority.write_revoked());
   return authority;
 }
 
@@ -334,7 +316,7 @@ Status Authority::issue(const Identity& identity, int days) {
     if (is_login_role(connection)) holder.kind = connection;
     HYPS_TRY(made.emplace_back(),
              sign(signer, key.get(), identity.common_name(connection), holder, days));
-    serials_[identity.name].push_back(serial_of(made.back().get()));
+    serials_[identity.name].push_back(subject_of(*made.back()).serial);
   }
   identities_[identity.name] = identity;
   HYPS_CHECK(save());  // first: none may be about that cannot be revoked
@@ -362,12 +344,12 @@ Status Authority::add_connection(const std::string& name, const std::string& con
   HYPS_TRY(const Certificate first, read_certificate(folder_ / name / (name + ".crt")));
   // The holder may be able to write its folder.
   if (X509_verify(first.get(), signer.key.get()) != 1 ||
-      std::ranges::count(serials_[name], serial_of(first.get())) == 0) {
+      std::ranges::count(serials_[name], subject_of(*first).serial) == 0) {
     return invalid(name + ".crt is not the certificate that was issued; issue it again");
   }
   HYPS_TRY(const Certificate made,
            sign(signer, X509_get0_pubkey(first.get()), alias, identities_[name], days));
-  serials_[name].push_back(serial_of(made.get()));
+  serials_[name].push_back(subject_of(*made).serial);
   identities_[name].connections.push_back(connection);
   identities_[name].aliases[connection] = alias;
   HYPS_CHECK(save());
@@ -384,35 +366,34 @@ Status Authority::revoke(const std::string& name) {
   revoked_.insert(revoked_.end(), serials->second.begin(), serials->second.end());
   serials_.erase(serials);
   identities_.erase(name);
-  HYPS_CHECK(save());
-  return write_revoked();
+  return save();
 }
 
-Status Authority::write_revoked() const {
-  HYPS_TRY(const Signer signer, signer_in(folder_));
-  const Crl list(X509_CRL_new());
-  const Time since(ASN1_TIME_set(nullptr, 0));
-  const X509* ca = signer.certificate.get();
-  const bool is_made = list && since && X509_CRL_set_version(list.get(), kVersion2) == 1 &&
-                       X509_CRL_set_issuer_name(list.get(), X509_get_subject_name(ca)) == 1 &&
-                       X509_CRL_set1_lastUpdate(list.get(), since.get()) == 1 &&
-                       X509_CRL_set1_nextUpdate(list.get(), X509_get0_notAfter(ca)) == 1;
-  if (!is_made) return failed("make a revocation list");
-  for (const std::string& serial : revoked_) HYPS_CHECK(revoke_in(list.get(), serial));
-  X509_CRL_sort(list.get());
-  if (X509_CRL_sign(list.get(), signer.key.get(), EVP_sha256()) == 0) return failed("sign");
-  HYPS_TRY(const std::string text,
-           pem([&](BIO* to) { return PEM_write_bio_X509_CRL(to, list.get()); }));
-  return write_file(folder_ / "revoked.crl", text);
+Subject subject_of(const X509& certificate) {
+  std::array<char, 256> name{};
+  const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(&certificate), NID_commonName,
+                                             name.data(), static_cast<int>(name.size()));
+  return {std::string(name.data(), static_cast<std::size_t>(std::max(size, 0))),
+          serial_text(X509_get0_serialNumber(&certificate))};
 }
 
 Result<std::string> name_in(const fs::path& certificate) {
   HYPS_TRY(const Certificate read, read_certificate(certificate));
-  std::array<char, 256> name{};
-  const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(read.get()), NID_commonName,
-                                             name.data(), static_cast<int>(name.size()));
-  if (size <= 0) return Error{ErrorKind::corrupt, certificate.string() + " has no common name"};
-  return std::string(name.data(), static_cast<std::size_t>(size));
+  const std::string name = subject_of(*read).name;
+  if (name.empty()) return Error{ErrorKind::corrupt, certificate.string() + " has no common name"};
+  return name;
+}
+
+Result<std::vector<std::string>> serials_in(const fs::path& list) {
+  HYPS_TRY(const Blob file, read_file(list, kMaxFile));
+  const Crl read(PEM_read_bio_X509_CRL(bytes_of(file).get(), nullptr, nullptr, nullptr));
+  if (!read) return Error{ErrorKind::corrupt, list.string() + " holds no revocation list"};
+  const auto* entries = X509_CRL_get_REVOKED(read.get());
+  std::vector<std::string> serials;
+  for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i)
+    serials.push_back(
+        serial_text(X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
+  return serials;
 }
 
 Result<std::string> key_digest_in(const fs::path& certificate) {

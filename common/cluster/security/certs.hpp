@@ -1,7 +1,6 @@
 // Certs: a private certificate authority in one folder, and who has certificates of it.
 //
 //   ca.crt, ca.key                    the authority; whoever has the key can be anybody
-//   revoked.crl                       what the broker must refuse
 //   identities.json                   who there is, and the serial numbers of their certificates
 //   NAME/ca.crt, NAME.crt, NAME.key   what is carried to where NAME runs
 //
@@ -17,6 +16,8 @@
 #include <vector>
 
 #include "common/base/result.hpp"
+
+struct x509_st;
 
 namespace hyps::certs {
 
@@ -65,13 +66,13 @@ class Authority {
   Status revoke(const std::string& name);
 
   [[nodiscard]] const std::map<std::string, Identity>& identities() const { return identities_; }
+  [[nodiscard]] const std::vector<std::string>& revoked() const { return revoked_; }
   [[nodiscard]] const std::filesystem::path& folder() const { return folder_; }
 
  private:
   explicit Authority(std::filesystem::path folder) : folder_(std::move(folder)) {}
   Status load();
   [[nodiscard]] Status save() const;
-  [[nodiscard]] Status write_revoked() const;
 
   std::filesystem::path folder_;
   std::map<std::string, Identity> identities_;
@@ -81,6 +82,15 @@ class Authority {
 
 // Whose certificate this is. Errors: not_found; corrupt.
 Result<std::string> name_in(const std::filesystem::path& certificate);
+
+struct Subject {
+  std::string name;
+  std::string serial;  // Hexadecimal.
+};
+Subject subject_of(const x509_st& certificate);
+
+// The serial numbers in a revocation list, as releases before 0.8.0 kept one.
+Result<std::vector<std::string>> serials_in(const std::filesystem::path& list);
 
 // A digest of the certificate's public key. Errors: not_found; corrupt.
 Result<std::string> key_digest_in(const std::filesystem::path& certificate);

@@ -4,9 +4,11 @@
 
 #include <cstdio>
 
+#include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/cluster/security/certs.hpp"
 
 namespace hyps::service {
 
@@ -45,12 +47,17 @@ void prepare_process(const std::string& log_name, const runtime::LogConfig& log)
   runtime::install_signal_handlers();
 }
 
+std::string client_id(const runtime::BrokerConfig& broker, const std::string& id) {
+  const auto holder = certs::name_in(broker.certificate);
+  return holder ? bus::reserved_id(*holder, id) : id;
+}
+
 bus::MqttOptions mqtt_options(const std::string& service, const std::string& id,
                               const runtime::BrokerConfig& broker, const std::string& connection) {
   bus::MqttOptions mqtt;
   mqtt.host = broker.host;
   mqtt.port = static_cast<int>(broker.port);
-  mqtt.client_id = fmt::format("hyps-{}-{}", service, id);
+  mqtt.client_id = client_id(broker, fmt::format("hyps-{}-{}", service, id));
   mqtt.username = broker.username;
   mqtt.password = broker.password;
   mqtt.tls = bus::tls_of({broker.authority, broker.certificate, broker.key}, connection);
@@ -72,7 +79,7 @@ bus::MqttOptions mqtt_options(const std::string& service, const std::string& id,
 bus::MqttOptions pulse_options(const std::string& service, const std::string& id,
                                const runtime::BrokerConfig& broker) {
   bus::MqttOptions mqtt = mqtt_options(service, id, broker, "pulse");
-  mqtt.client_id = fmt::format("hyps-pulse-{}-{}", service, id);
+  mqtt.client_id = client_id(broker, fmt::format("hyps-pulse-{}-{}", service, id));
   return mqtt;
 }
 

@@ -33,4 +33,7 @@ bus::MqttOptions mqtt_options(const std::string& service, const std::string& id,
 bus::MqttOptions pulse_options(const std::string& service, const std::string& id,
                                const runtime::BrokerConfig& broker);
 
+// With a certificate, the ID gets a prefix that the broker reserves for its holder.
+std::string client_id(const runtime::BrokerConfig& broker, const std::string& id);
+
 }  // namespace hyps::service

@@ -2,16 +2,22 @@
 #include <malloc.h>
 #include <mosquitto.h>
 #include <mqtt_protocol.h>
+#include <openssl/x509.h>
 
 #include <chrono>
 #include <future>
+#include <memory>
 
 #pragma GCC visibility push(default)
 #include <mosquitto_broker.h>
 #include <mosquitto_plugin.h>
 #pragma GCC visibility pop
 
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/security/certs.hpp"
 #include "common/cluster/transport/mosquitto_properties.hpp"
+#include "services/broker/gate.hpp"
+#include "services/broker/plugin_file.hpp"
 #include "services/broker/router.hpp"
 #include "services/broker/session_file.hpp"
 
@@ -27,11 +33,18 @@ struct Plugin {
   Options options;
   SessionFile file{options.session_file};
   Router router{options, file.sessions()};
+  std::optional<Gate> gate = {};
+  std::vector<std::string> expelled = {};  // Client IDs.
+  Milliseconds next_policy_check{0};
   int no_objection = MOSQ_ERR_PLUGIN_DEFER;
   bool needs_default = false;  // See allow().
   bool can_write = true;
+  bool can_read_policy = true;
   std::optional<std::vector<bus::plugin::Session>> unsaved = {};
   std::future<bool> writing = {};  // It owns `file` until it is ready.
+
+  // Mosquitto has started without the sessions that the router needs.
+  [[nodiscard]] bool is_only_gate() const { return options.input_session.empty(); }
 };
 
 std::string_view text_or_empty(const char* text) { return text == nullptr ? "" : text; }
@@ -49,29 +62,86 @@ Client client_of(const mosquitto* client) {
 // registration. This one stays last, so that only a broker without an access list reaches it.
 int allow(int /*event*/, void* /*data*/, void* /*plugin*/) { return MOSQ_ERR_SUCCESS; }
 
+// A policy that cannot be read leaves the previous one in force.
+void read_policy(Plugin& plugin, Gate& gate) {
+  auto policy = certs::current_policy(plugin.options.access_folder, plugin.options.received_policy);
+  const bool was_readable = std::exchange(plugin.can_read_policy, policy.ok());
+  if (!policy) {
+    if (was_readable)
+      mosquitto_log_printf(MOSQ_LOG_ERR, "hyps: %s", policy.error().message.c_str());
+    return;
+  }
+  for (std::string& id : gate.set_policy(std::move(*policy)))
+    plugin.expelled.push_back(std::move(id));
+}
+
+Credentials credentials_of(const mosquitto_evt_basic_auth& login) {
+  const std::unique_ptr<X509, void (*)(X509*)> certificate(
+      static_cast<X509*>(mosquitto_client_certificate(login.client)), X509_free);
+  if (certificate) {
+    certs::Subject subject = certs::subject_of(*certificate);
+    return {.user = std::move(subject.name), .serial = std::move(subject.serial)};
+  }
+  const std::string_view password = text_or_empty(login.password);
+  return {std::string(text_or_empty(login.username)),
+          password.empty() ? "" : certs::hash_of_password(password)};
+}
+
+int log_in(Plugin& plugin, mosquitto_evt_basic_auth& login) {
+  const Client client = client_of(login.client);
+  if (!plugin.gate) return MOSQ_ERR_AUTH;
+  if (client.connection == nullptr) return MOSQ_ERR_SUCCESS;  // A reload checks restored sessions.
+  read_policy(plugin, *plugin.gate);                          // A new password works at once.
+  const auto user =
+      plugin.gate->admit(client, credentials_of(login), plugin.router.keeper_of(client.id));
+  return user ? mosquitto_set_username(login.client, user->c_str()) : MOSQ_ERR_AUTH;
+}
+
+int check_write(const Gate& gate, const Client& client, const std::string& topic) {
+  if (gate.may_write(client.user, topic)) return MOSQ_ERR_SUCCESS;
+  // MQTT 3.1.1 cannot refuse a message, and would acknowledge the image. This ends the connection.
+  return !client.is_mqtt5 && bus::parse_input_topic(topic) ? MOSQ_ERR_AUTH : MOSQ_ERR_ACL_DENIED;
+}
+
 int check_access(Plugin& plugin, mosquitto_evt_acl_check& check) {
   const Client client = client_of(check.client);
+  if (plugin.gate && check.access == MOSQ_ACL_WRITE)
+    return check_write(*plugin.gate, client, check.topic);
   if (check.access == MOSQ_ACL_SUBSCRIBE)
     plugin.router.on_subscribe(client, check.topic, check.qos);
   if (check.access == MOSQ_ACL_UNSUBSCRIBE) plugin.router.on_unsubscribe(client, check.topic);
   const std::string_view payload(static_cast<const char*>(check.payload), check.payloadlen);
-  if (check.access == MOSQ_ACL_READ && !plugin.router.may_read(client, check.topic, payload))
+  if (check.access != MOSQ_ACL_READ) return plugin.no_objection;
+  if (plugin.gate && client.id != kStatisticsClient &&
+      !plugin.gate->may_read(client.user, check.topic)) {
+    plugin.router.on_forbidden(client, check.topic, payload);
     return MOSQ_ERR_ACL_DENIED;
-  return plugin.no_objection;
+  }
+  return plugin.router.may_read(client, check.topic, payload) ? plugin.no_objection
+                                                              : MOSQ_ERR_ACL_DENIED;
 }
 
 int take_message(Plugin& plugin, mosquitto_evt_message& in) {
   const std::span payload(static_cast<const std::byte*>(in.payload), in.payloadlen);
   bus::Message message{.topic = in.topic, .payload = {{}, payload}, .is_expendable = in.qos == 0};
   if (Router::needs_properties(message.topic)) bus::read_properties(in.properties, message);
-  const std::string serial = plugin.router.on_message(client_of(in.client), message);
-  if (serial.empty()) return MOSQ_ERR_SUCCESS;
-  return mosquitto_property_add_string_pair(&in.properties, MQTT_PROP_USER_PROPERTY,
-                                            bus::plugin::kSerialProperty, serial.c_str());
+  const auto add = [&](const std::string& key, const std::string& value) {
+    return mosquitto_property_add_string_pair(&in.properties, MQTT_PROP_USER_PROPERTY, key.c_str(),
+                                              value.c_str());
+  };
+  const Client sender = client_of(in.client);
+  if (const auto stamp = plugin.gate ? plugin.gate->stamp(sender.user, message) : std::nullopt) {
+    if (const int code = add(stamp->first, stamp->second); code != MOSQ_ERR_SUCCESS) return code;
+  }
+  if (plugin.is_only_gate()) return MOSQ_ERR_SUCCESS;
+  const std::string serial = plugin.router.on_message(sender, message);
+  return serial.empty() ? MOSQ_ERR_SUCCESS : add(bus::plugin::kSerialProperty, serial);
 }
 
 int disconnect(Plugin& plugin, mosquitto_evt_disconnect& event) {
-  plugin.router.on_disconnect(client_of(event.client));
+  const Client client = client_of(event.client);
+  if (plugin.gate) plugin.gate->leave(client);
+  plugin.router.on_disconnect(client);
   return MOSQ_ERR_SUCCESS;
 }
 
@@ -88,15 +158,27 @@ void save_sessions(Plugin& plugin) {
       std::async(std::launch::async, &SessionFile::write, &plugin.file, std::move(*sessions));
 }
 
+void enforce_policy(Plugin& plugin, Gate& gate, Milliseconds now) {
+  if (now >= plugin.next_policy_check) {
+    plugin.next_policy_check = now + Milliseconds(1000);
+    read_policy(plugin, gate);
+  }
+  for (const std::string& id : std::exchange(plugin.expelled, {}))
+    mosquitto_kick_client_by_clientid(id.c_str(), /*with_will=*/true);
+}
+
 int tick(Plugin& plugin, mosquitto_evt_tick& /*event*/) {
   if (plugin.needs_default) {  // A reload has just ended, and may have added an access list.
     mosquitto_callback_unregister(plugin.id, MOSQ_EVT_ACL_CHECK, allow, nullptr);
     mosquitto_callback_register(plugin.id, MOSQ_EVT_ACL_CHECK, allow, nullptr, nullptr);
   }
-  const auto steady = std::chrono::steady_clock::now().time_since_epoch();
+  const auto steady =
+      std::chrono::duration_cast<Milliseconds>(std::chrono::steady_clock::now().time_since_epoch());
+  if (plugin.gate) enforce_policy(plugin, *plugin.gate, steady);
+  if (plugin.is_only_gate()) return MOSQ_ERR_SUCCESS;
   const auto day = std::chrono::floor<std::chrono::days>(std::chrono::seconds(std::time(nullptr)));
-  auto effects = plugin.router.tick(std::chrono::duration_cast<Milliseconds>(steady), day.count(),
-                                    plugin.options.is_file_lasting && plugin.can_write);
+  auto effects =
+      plugin.router.tick(steady, day.count(), plugin.options.is_file_lasting && plugin.can_write);
   for (const bus::Message& message : effects.messages) {
     mosquitto_broker_publish_copy(nullptr, message.topic.c_str(),
                                   static_cast<int>(message.payload.size()), message.payload.data(),
@@ -132,6 +214,12 @@ Plugin* start(mosquitto_plugin_id_t* id, const Options& options) {
   listen<mosquitto_evt_tick, tick>(*plugin, MOSQ_EVT_TICK);
   listen<mosquitto_evt_disconnect, disconnect>(*plugin, MOSQ_EVT_DISCONNECT);
   const bool is_2_1 = listen<mosquitto_evt_disconnect, disconnect>(*plugin, kEventClientOffline);
+  if (!options.access_folder.empty()) {
+    read_policy(*plugin, plugin->gate.emplace());
+    listen<mosquitto_evt_basic_auth, log_in>(*plugin, MOSQ_EVT_BASIC_AUTH);
+    plugin->no_objection = MOSQ_ERR_SUCCESS;
+    return plugin;
+  }
   // What another plugin defers must still be denied.
   if (options.has_other_plugins) return plugin;
   if (is_2_1) plugin->no_objection = kPluginIgnores;
@@ -149,9 +237,20 @@ int mosquitto_plugin_version(int /*supported_version_count*/, const int* /*suppo
 int mosquitto_plugin_init(mosquitto_plugin_id_t* identifier, void** userdata,
                           mosquitto_opt* options, int option_count) {
   using namespace hyps;
-  const auto read = bus::plugin::decode<broker::Options>(option_count == 1 ? options->value : "");
-  if (!read) return MOSQ_ERR_INVAL;
-  *userdata = broker::start(identifier, *read);
+  broker::Options settings;
+  std::string access_folder;
+  for (const mosquitto_opt& option : std::span(options, static_cast<std::size_t>(option_count))) {
+    if (std::string("plugin_opt_") + option.key == broker::kAccessSetting) {
+      access_folder = option.value;
+    } else if (const auto read = bus::plugin::decode<broker::Options>(option.value)) {
+      settings = *read;
+    } else {
+      return MOSQ_ERR_INVAL;
+    }
+  }
+  if (option_count == 0) return MOSQ_ERR_INVAL;
+  settings.access_folder = access_folder;
+  *userdata = broker::start(identifier, settings);
   return MOSQ_ERR_SUCCESS;
 }
 

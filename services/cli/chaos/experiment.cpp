@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/file.hpp"
+#include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/transport/announcement.hpp"
 #include "services/cli/models/pictures.hpp"
@@ -229,8 +230,7 @@ void Experiment::publish_once_if_due() {
   publish_once_ms_ = now_ms() + kPeriodMs;
   const auto image = load_->next_once(now_ms());
   if (!image) return;
-  plain_->publish(client_->input_topic(ModelName(options_.model)), image->payload,
-                  run_ + image->job);
+  plain_->publish(bus::input_topic(ModelName(options_.model)), image->payload, run_ + image->job);
 }
 
 void Experiment::take_plain_results() {

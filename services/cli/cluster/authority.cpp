@@ -1,19 +1,28 @@
 #include "services/cli/cluster/authority.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <set>
 
+#include "common/api/admin/logins.hpp"
+#include "common/base/descriptor.hpp"
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
+#include "common/base/text.hpp"
 #include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/security/policy.hpp"
+#include "services/broker/plugin_file.hpp"
+#include "services/cli/cluster/passwords.hpp"
+#include "services/cli/cluster/stored_access_list.hpp"
+#include "services/cli/install/listeners.hpp"
+#include "services/cli/install/settings.hpp"
 #include "services/cli/local/host_names.hpp"
-#include "services/cli/output/output_files.hpp"
 
 namespace hyps::cli {
 
@@ -22,6 +31,8 @@ namespace {
 namespace fs = std::filesystem;
 using certs::Authority;
 using certs::kBroker;
+
+constexpr std::size_t kMaxSettingsBytes = 1U << 20U;
 
 // Of "worker-3", "hub", "alice".
 std::string kind_by_name(const std::string& name) {
@@ -77,38 +88,68 @@ certs::Identity with_connections(const Authority& authority, certs::Identity ide
   return identity;
 }
 
-void add_login_holders(const certs::Identity& identity, std::vector<bus::Holder>& holders) {
-  for (const std::string& role : identity.connections) {
-    if (certs::is_login_role(role)) holders.push_back({identity.common_name(role), role});
+Status check_models(const certs::Holder& holder) {
+  for (const std::string& model : holder.models) {
+    if (!is_valid_name(model)) return invalid("'" + model + "' is not the name of a model");
   }
+  if (holder.models.empty() || holder.role == "user") return {};
+  return invalid("only a user can be restricted to a model, and " + holder.name +
+                 " would have the role " + holder.role +
+                 ", which reaches all models; issue it as a user, or leave out the model");
 }
 
-// Returns the hub's lines that the access list lacks. Its key must stay the same, because control
-// nodes derive their secret from it.
-std::string add_input_session(Authority& authority, const certs::Identity& hub,
-                              std::string_view list) {
-  const std::string alias = bus::user_of_connection(hub.name, bus::kInputConnection);
-  if (std::ranges::count(hub.connections, bus::kInputConnection) == 0) {
-    const Status added =
-        authority.add_connection(hub.name, bus::kInputConnection, alias, kCertificateDays);
-    if (!added) {
-      fmt::print(stderr, "The broker cannot keep images for {}: {}\n", hub.name,
-                 added.error().message);
-      return {};
+// A certificate and a password with the same name are one user.
+Status check_same_user(const certs::Holder& known, const certs::Holder& added) {
+  if (known.role == added.role && known.models == added.models) return {};
+  return invalid(fmt::format("{} is already a {}{}; revoke that first, or choose another name",
+                             added.name, known.role,
+                             known.role == added.role ? " with other models" : ""));
+}
+
+// Writes the policy with the folder's certificates and passwords, after `change` has had its say.
+template <typename Change>
+Status update_policy(const fs::path& folder, certs::Policy policy, const Change& change) {
+  // The authority locks the folder itself.
+  const Descriptor lock(::open((folder / "ca.key").c_str(), O_RDONLY | O_CLOEXEC));
+  ::flock(lock.number(), LOCK_EX);
+  HYPS_TRY(ClientPasswords passwords, read_passwords(folder));
+  HYPS_CHECK(change(passwords));
+  HYPS_TRY(const Authority authority, Authority::open(folder));
+  policy.revoked = {authority.revoked().begin(), authority.revoked().end()};
+  policy.users.clear();
+  for (const auto& [name, one] : authority.identities()) {
+    if (one.kind == kBroker) continue;
+    // Earlier releases ignored the models of other roles.
+    const certs::Holder holder{one.common_name(""), one.kind,
+                               one.kind == "user" ? one.models : std::vector<std::string>()};
+    policy.users[holder.name] = holder;
+    for (const std::string& connection : one.connections) {
+      const std::string user = one.common_name(connection);
+      policy.users[user] =
+          certs::is_login_role(connection) ? certs::Holder{user, connection} : holder;
     }
   }
-  const std::string user = fmt::format("\nuser {}\n", alias);
-  return list.find(user) == std::string::npos ? user + "topic readwrite #\n" : "";
+  for (const auto& [name, one] : passwords)
+    policy.users[name] = {name, one.role, one.models, certs::hash_of_password(one.password)};
+  if (const auto old = certs::read_policy(folder); old && *old == policy) return {};
+  return certs::write_policy(folder, policy);
 }
 
-Status write_access_list(const Authority& authority) {
-  std::vector<bus::Holder> holders;
-  for (const auto& [name, one] : authority.identities()) {
-    if (one.kind != kBroker) holders.push_back({one.common_name(""), one.kind, one.models});
-    add_login_holders(one, holders);
-  }
-  HYPS_CHECK(write_file(authority.folder() / "acl", bus::access_list(holders)));
-  return certs::write_policy(authority.folder());
+Status update_policy(const fs::path& folder, const certs::Policy& policy) {
+  return update_policy(folder, policy, [](const ClientPasswords&) { return Status(); });
+}
+
+bool has_key(const fs::path& folder) {
+  std::error_code ignored;
+  return fs::exists(folder / "ca.key", ignored);
+}
+
+Result<certs::Policy> policy_to_change(const fs::path& folder) {
+  HYPS_TRY(certs::Policy policy, policy_of_authority(folder));
+  if (has_key(folder)) return policy;
+  return Error{
+      ErrorKind::not_found,
+      folder.string() + " has no ca.key; run this on the first machine, or restore that file"};
 }
 
 // The given hosts, those in the broker's current certificate, and this machine's; sorted.
@@ -123,68 +164,19 @@ std::vector<std::string> broker_hosts(const Authority& authority,
   return {hosts.begin(), hosts.end()};
 }
 
-}  // namespace
-
-Status make_authority(const fs::path& folder, std::vector<std::string> hosts, int days) {
-  HYPS_TRY(Authority authority, Authority::create(folder));
-  hosts = broker_hosts(authority, hosts);
-  HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, days));
-  for (const char* kind : {"hub", "manager", "voter", "gateway", "operator"}) {
-    HYPS_CHECK(authority.issue(with_connections(authority, {kind, kind}), days));
-  }
-  // Of those who come to the page; `mosquitto_passwd` fills it.
-  HYPS_CHECK(write_private_file(folder / "passwords", ""));
-  return write_access_list(authority);
+Status create_authority(const fs::path& folder, const AccessChoices& choices) {
+  HYPS_TRY(Authority authority,
+           fs::exists(folder / "ca.crt") ? Authority::open(folder) : Authority::create(folder));
+  HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, broker_hosts(authority, choices.hosts)},
+                             choices.days));
+  for (const char* kind : {"hub", "manager", "voter", "gateway", "operator"})
+    HYPS_CHECK(authority.issue(with_connections(authority, {kind, kind}), choices.days));
+  return {};
 }
 
-Status check_holder(const std::string& name) {
-  constexpr std::array<std::string_view, 4> levels{"in", "out", "beat", "status"};
-  const bool is_level = std::find(levels.begin(), levels.end(), name) != levels.end();
-  // Clients of people are called hyps-… (settings.cpp).
-  if (is_valid_name(name) && !is_level && !name.starts_with("hyps-")) return {};
-  return Error{ErrorKind::invalid, "invalid name '" + name +
-                                       "': use 1 to 64 of A-Z a-z 0-9 . _ -, and avoid the prefix "
-                                       "hyps- and the topic levels in, out, beat and status"};
-}
-
-Status check_models(const bus::Holder& holder) {
-  if (holder.models.empty() || holder.kind == "user") return {};
-  return invalid("only a user can be restricted to a model, and " + holder.name +
-                 " would have the role " + holder.kind +
-                 ", which reaches all models; issue it as a user, or leave out the model");
-}
-
-Result<std::string> issue_certificate(const fs::path& folder, certs::Identity identity, int days) {
-  HYPS_CHECK(check_holder(identity.name));
+// Issues the certificates that the services of an earlier release did not have.
+Status add_missing_certificates(const fs::path& folder) {
   HYPS_TRY(Authority authority, Authority::open(folder));
-  if (identity.kind.empty()) identity.kind = kind_by_name(identity.name);
-  if (identity.kind == kBroker) identity.hosts = broker_hosts(authority, identity.hosts);
-  HYPS_CHECK(check_models({identity.name, identity.kind, identity.models}));
-  identity = with_connections(authority, identity);
-  if (identity.aliases.contains(""))
-    fmt::print(stderr, "A gateway has that name, so write {} in this holder's topics.\n",
-               identity.common_name(""));
-  HYPS_CHECK(authority.issue(identity, days));
-  HYPS_CHECK(write_access_list(authority));
-  return identity.kind;
-}
-
-Result<bool> renew_broker_certificate(const fs::path& folder) {
-  if (!fs::exists(folder / "ca.key")) return false;  // The operator keeps it elsewhere.
-  HYPS_TRY(Authority authority, Authority::open(folder));
-  const auto hosts = broker_hosts(authority, {});
-  const auto old = authority.identities().find(kBroker);
-  if (old != authority.identities().end() && old->second.hosts == hosts) return false;
-  HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, kCertificateDays));
-  return true;
-}
-
-Result<std::string> upgrade_certificates(const fs::path& folder) {
-  if (std::error_code ignored; !fs::exists(folder / "ca.key", ignored)) return std::string();
-  HYPS_TRY(Authority authority, Authority::open(folder));
-  std::vector<bus::Holder> holders;
-  HYPS_TRY(const Blob list, read_file(folder / "acl", certs::kMaxPolicyBytes));
-  std::string sessions;
   for (auto identities = authority.identities(); auto& [name, identity] : identities) {
     if (!check_models({name, identity.kind, identity.models})) {
       fmt::print(stderr,
@@ -192,28 +184,181 @@ Result<std::string> upgrade_certificates(const fs::path& folder) {
                  "certs revoke {1}`.\n",
                  identity.kind, name);
     }
-    if (identity.kind == "hub") sessions += add_input_session(authority, identity, list.text());
-    if (identity.kind != "gateway") continue;
-    if (identity.connections.empty() && !connections_for(identity).empty()) {
-      identity = with_connections(authority, identity);
-      if (const Status issued = authority.issue(identity, kCertificateDays); !issued) {
-        fmt::print(stderr, "Nobody can log in at {}: {}\n", name, issued.error().message);
-        continue;
-      }
+    Status added;
+    // The hub's key must stay the same, because control nodes derive their secret from it.
+    if (identity.kind == "hub" &&
+        std::ranges::count(identity.connections, bus::kInputConnection) == 0) {
+      added = authority.add_connection(name, bus::kInputConnection,
+                                       bus::user_of_connection(name, bus::kInputConnection),
+                                       kCertificateDays);
     }
-    add_login_holders(identity, holders);
+    if (identity.kind == "gateway" && identity.connections.empty() &&
+        !connections_for(identity).empty())
+      added = authority.issue(with_connections(authority, identity), kCertificateDays);
+    if (!added) fmt::print(stderr, "{} lacks a certificate: {}\n", name, added.error().message);
   }
-  std::erase_if(holders, [&](const bus::Holder& holder) {
-    return list.text().find("\nuser " + holder.name + "\n") != std::string::npos;
-  });
-  const std::string added = bus::access_list(holders);
-  return added.substr(added.find('\n') + 1) + sessions;
+  return {};
+}
+
+Status apply_choices(const AccessChoices& choices, certs::Policy& policy) {
+  if (choices.passwords == certs::Passwords::plain && policy.passwords != certs::Passwords::plain)
+    return invalid("this cluster is secure, and cannot return to passwords without TLS");
+  policy.passwords = choices.passwords.value_or(policy.passwords);
+  policy.admits_tls_1_2 = choices.admits_tls_1_2.value_or(policy.admits_tls_1_2);
+  return {};
+}
+
+Status give_passwords(const fs::path& folder, const AccessChoices& choices, bool is_first) {
+  if (is_first) {
+    if (const Status added = add_client(folder, {certs::kSharedUser, "user"}); !added)
+      fmt::print(stderr, "Clients have no password yet: {}\n", added.error().message);
+  }
+  if (choices.admits_anonymous == true) return add_client(folder, {certs::kAnonymous, ""});
+  if (choices.admits_anonymous != false) return {};
+  const Status revoked = revoke_client(folder, certs::kAnonymous);
+  return revoked || revoked.error().kind == ErrorKind::not_found ? Status() : revoked;
+}
+
+}  // namespace
+
+Status prepare_authority(const fs::path& folder, const AccessChoices& choices) {
+  const bool has_list = fs::is_regular_file(folder / kAccessListFile);
+  const bool has_policy = fs::exists(folder / certs::kPolicyFile);
+  certs::Policy policy{.passwords = choices.passwords.value_or(certs::Passwords::none)};
+  if (has_policy || has_list) {
+    HYPS_TRY(policy, has_policy ? certs::read_policy(folder) : policy_of_access_list(folder));
+  } else if (!fs::exists(folder / "operator/operator.crt")) {  // That is written last.
+    HYPS_CHECK(create_authority(folder, choices));
+  }
+  const certs::Policy before = policy;
+  HYPS_CHECK(apply_choices(choices, policy));
+  if (has_key(folder)) {
+    HYPS_CHECK(add_missing_certificates(folder));
+    HYPS_CHECK(update_policy(folder, policy));
+  } else if (!has_policy) {
+    HYPS_CHECK(certs::write_policy(folder, before));
+  }
+  if (has_list) remove_access_list(folder);
+  if (!has_key(folder) && policy != before) return policy_to_change(folder).error();
+  if (!has_key(folder)) return {};
+  // A password that has been revoked stays so.
+  const bool is_first = policy.passwords != certs::Passwords::none && !has_passwords(folder);
+  return give_passwords(folder, choices, is_first);
+}
+
+Result<bool> write_broker_settings(const fs::path& folder, const fs::path& base) {
+  const fs::path plugin = broker::find_plugin();
+  if (plugin.empty())
+    return Error{ErrorKind::not_found, fmt::format("{} is not installed", broker::kPluginFile)};
+  HYPS_TRY(const certs::Policy policy, policy_of_authority(folder));
+  HYPS_TRY(const std::string text, read_text_file(base, kMaxSettingsBytes));
+  HYPS_TRY(const std::string closed, closed_settings(text, fs::absolute(folder), plugin, policy));
+  const auto old = read_text_file(folder / "mosquitto.conf", kMaxSettingsBytes);
+  if (old && *old == closed) return false;
+  HYPS_CHECK(write_file(folder / "mosquitto.conf", closed));
+  return true;
+}
+
+Result<certs::Policy> policy_of_authority(const fs::path& folder) {
+  auto policy = certs::read_policy(folder);
+  if (policy || policy.error().kind != ErrorKind::not_found) return policy;
+  if (fs::exists(folder / "ca.crt"))
+    return invalid(folder.string() +
+                   " is from an earlier release; run `hyps certs upgrade`, and restart the broker");
+  return Error{ErrorKind::not_found,
+               folder.string() +
+                   " has no certificate authority. A cluster that listens only on loopback needs "
+                   "no credentials; otherwise, run this on the first machine"};
+}
+
+Result<int> broker_port_in(const fs::path& folder) {
+  HYPS_TRY(const std::string text, read_text_file(folder / "mosquitto.conf", kMaxSettingsBytes));
+  return listener_port(text);
+}
+
+Status check_holder(const std::string& name) {
+  constexpr std::array<std::string_view, 4> levels{"in", "out", "beat", "status"};
+  const bool is_level = std::find(levels.begin(), levels.end(), name) != levels.end();
+  // The dashboard's sessions and the policy's folder are called hyps-….
+  if (is_valid_name(name) && !is_level && !name.starts_with("hyps-")) return {};
+  return Error{ErrorKind::invalid, "invalid name '" + name +
+                                       "': use 1 to 64 of A-Z a-z 0-9 . _ -, and avoid the prefix "
+                                       "hyps- and the topic levels in, out, beat and status"};
+}
+
+Result<std::string> issue_certificate(const fs::path& folder, certs::Identity identity, int days) {
+  HYPS_CHECK(check_holder(identity.name));
+  HYPS_TRY(const certs::Policy policy, policy_to_change(folder));
+  HYPS_TRY(Authority authority, Authority::open(folder));
+  if (identity.kind.empty()) identity.kind = kind_by_name(identity.name);
+  if (identity.kind == kBroker) identity.hosts = broker_hosts(authority, identity.hosts);
+  const certs::Holder holder{identity.name, identity.kind, identity.models};
+  HYPS_CHECK(check_models(holder));
+  identity = with_connections(authority, identity);
+  std::vector<std::string> connections = identity.connections;
+  connections.emplace_back();
+  for (const std::string& connection : connections) {
+    const auto known = policy.users.find(identity.common_name(connection));
+    if (known != policy.users.end() && !known->second.password_hash.empty())
+      HYPS_CHECK(check_same_user(known->second, holder));
+  }
+  if (identity.aliases.contains(""))
+    fmt::print(stderr, "A gateway has that name, so write {} in this holder's topics.\n",
+               identity.common_name(""));
+  HYPS_CHECK(authority.issue(identity, days));
+  HYPS_CHECK(update_policy(folder, policy));
+  return identity.kind;
+}
+
+Result<bool> renew_broker_certificate(const fs::path& folder,
+                                      const std::vector<std::string>& hosts) {
+  if (!has_key(folder)) return false;  // The operator keeps it elsewhere.
+  HYPS_TRY(Authority authority, Authority::open(folder));
+  const auto all = broker_hosts(authority, hosts);
+  const auto old = authority.identities().find(kBroker);
+  if (old != authority.identities().end() && old->second.hosts == all) return false;
+  HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, all}, kCertificateDays));
+  return true;
 }
 
 Status revoke_certificates(const fs::path& folder, const std::string& name) {
+  HYPS_TRY(const certs::Policy policy, policy_to_change(folder));
   HYPS_TRY(Authority authority, Authority::open(folder));
   HYPS_CHECK(authority.revoke(name));
-  return write_access_list(authority);
+  return update_policy(folder, policy);
+}
+
+Status add_client(const fs::path& folder, certs::Holder holder) {
+  HYPS_CHECK(check_holder(holder.name));
+  HYPS_TRY(const certs::Policy policy, policy_to_change(folder));
+  if (policy.passwords == certs::Passwords::none) {
+    return invalid(
+        "this cluster admits only certificates. To add a port for passwords, repeat `sudo hyps "
+        "init` or `deploy/cluster.sh up`");
+  }
+  const auto known = policy.users.find(holder.name);
+  const bool is_known = known != policy.users.end();
+  // A certificate's role is never assumed, because that might be an operator's.
+  if (is_known && !known->second.password_hash.empty() && holder.role.empty() &&
+      holder.models.empty())
+    return {};
+  if (holder.role.empty()) holder.role = holder.name == "home-assistant" ? holder.name : "user";
+  if (holder.name == certs::kAnonymous && holder.role != "user")
+    return invalid("clients without a password can have only the role user");
+  HYPS_CHECK(check_models(holder));
+  if (is_known) HYPS_CHECK(check_same_user(known->second, holder));
+  return update_policy(folder, policy, [&](ClientPasswords& passwords) {
+    passwords.try_emplace(holder.name, ClientPassword{holder.role, holder.models, new_password()});
+    return write_passwords(folder, passwords);
+  });
+}
+
+Status revoke_client(const fs::path& folder, const std::string& name) {
+  HYPS_TRY(const certs::Policy policy, policy_to_change(folder));
+  return update_policy(folder, policy, [&](ClientPasswords& passwords) -> Status {
+    if (passwords.erase(name) > 0) return write_passwords(folder, passwords);
+    return Error{ErrorKind::not_found, name + " has no password; see `hyps access list`"};
+  });
 }
 
 }  // namespace hyps::cli

@@ -63,7 +63,6 @@ Result<Client::Options> client_options(const BrokerAddress& broker) {
   bus::MqttOptions& mqtt = options.mqtt;
   mqtt.host = broker.host;
   mqtt.port = broker.port;
-  // Of the people's clients; a service's is its name (docs/security.md).
   mqtt.client_id = "hyps-cli-" + random_name();
   options.user = mqtt.username = environment("HYPS_BROKER_USERNAME");
   mqtt.password = environment("HYPS_BROKER_PASSWORD");
@@ -71,7 +70,9 @@ Result<Client::Options> client_options(const BrokerAddress& broker) {
     HYPS_TRY(const std::string text, read_text_file(file, 4096));
     mqtt.password = text.substr(0, text.find_first_of("\r\n"));
   }
-  if (broker.has_tls) {
+  if (broker.has_tls && !mqtt.password.empty() && environment("HYPS_BROKER_CERTIFICATE").empty()) {
+    mqtt.tls.authority = environment("HYPS_BROKER_AUTHORITY", certificates_folder() / "ca.crt");
+  } else if (broker.has_tls) {
     HYPS_TRY(const std::string certificate, own_certificate());
     HYPS_TRY(options.user, certs::name_in(certificate));
     mqtt.tls = bus::tls_of({{}, certificate, {}});
@@ -92,10 +93,19 @@ Error no_broker(const BrokerAddress& broker, bus::Obstacle obstacle, const std::
   if (obstacle == bus::Obstacle::tls || obstacle == bus::Obstacle::not_leader) {
     return {ErrorKind::disconnected, reason};
   }
+  if (obstacle == bus::Obstacle::login && broker.has_tls &&
+      environment("HYPS_BROKER_USERNAME").empty()) {
+    return {ErrorKind::disconnected,
+            fmt::format("the MQTT broker at {}:{} refuses this certificate, which has been revoked "
+                        "or has yet to reach that control node; get a new one with `hyps certs "
+                        "issue` on the first machine",
+                        broker.host, broker.port)};
+  }
   if (obstacle == bus::Obstacle::login) {
     return {ErrorKind::disconnected,
             fmt::format("the MQTT broker at {}:{} refuses this user name or password; "
-                        "set HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD",
+                        "set HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD to what `sudo hyps "
+                        "access` prints on the first machine",
                         broker.host, broker.port)};
   }
   if (is_electing) {

@@ -9,6 +9,7 @@
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/install/control_node.hpp"
 #include "services/cli/install/installed.hpp"
+#include "services/cli/install/listeners.hpp"
 #include "services/cli/local/command.hpp"
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/local/taken_port.hpp"
@@ -50,7 +51,7 @@ Result<std::string> admit_home_assistant(bool is_secure, const std::string& host
       "In Home Assistant, add the integration MQTT with these settings:\n"
       "  Broker              {}\n"
       "  Port                {}\n",
-      host, is_secure ? kPeoplePort : port);
+      host, is_secure ? kCertificatePort : port);
   if (!is_secure) return text + (broker_needs_password() ? "  and a user name and password\n" : "");
   const std::string folder = std::string(kCertificates) + "/home-assistant";
   if (!std::filesystem::exists(folder)) {
@@ -90,7 +91,7 @@ Result<int> init(Cli& cli, const InitOptions& options) {
         "and join them again with certificates, as docs/failover.md shows.\n");
   }
   if (is_secure) HYPS_CHECK(secure_broker(worker, options.min_tls));
-  cli.broker = is_secure ? fmt::format("mqtts://127.0.0.1:{}", kPeoplePort)
+  cli.broker = is_secure ? fmt::format("mqtts://127.0.0.1:{}", kCertificatePort)
                          : fmt::format("127.0.0.1:{}", port);
   Settings broker = {{"broker_host", "127.0.0.1"}, {"broker_port", port}};
   add_password(broker);

@@ -10,6 +10,7 @@
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/install/control_node.hpp"
 #include "services/cli/install/installed.hpp"
+#include "services/cli/install/listeners.hpp"
 #include "services/cli/local/host_names.hpp"
 
 namespace hyps::cli {
@@ -75,7 +76,7 @@ Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const Bro
   std::error_code ignored;
   const auto certificates = std::filesystem::canonical(options.identity, ignored).parent_path();
   if (is_secure) {
-    if (!std::filesystem::exists(certificates / "acl", ignored)) {
+    if (!std::filesystem::exists(certificates / certs::kPolicyFile, ignored)) {
       return invalid(
           fmt::format("a control node's --identity must lie in a copy of the first machine's {}",
                       kCertificates));
@@ -89,7 +90,7 @@ Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const Bro
   if (!is_member) HYPS_CHECK(set_store_aside());
   if (is_secure) HYPS_CHECK(secure_broker(name));
   HYPS_TRY(const int port, own_broker_port());
-  cli.broker = is_secure ? fmt::format("mqtts://127.0.0.1:{}", kPeoplePort)
+  cli.broker = is_secure ? fmt::format("mqtts://127.0.0.1:{}", kCertificatePort)
                          : fmt::format("127.0.0.1:{}", port);
   Settings broker = {{"broker_host", "127.0.0.1"}, {"broker_port", port}};
   add_password(broker);
@@ -143,7 +144,7 @@ Result<int> join(Cli& cli, JoinOptions options) {
   }
   HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
   if (!options.identity.empty())
-    cli.broker = fmt::format("mqtts://{}:{}", broker.host, kPeoplePort);
+    cli.broker = fmt::format("mqtts://{}:{}", broker.host, kCertificatePort);
   const Status cluster = check_cluster(cli, worker);
   if (!cluster.ok()) {
     return Error{cluster.error().kind, cluster.error().message + "; nothing was changed here"};

@@ -106,7 +106,7 @@ Status install_cluster_certificates(const fs::path& from) {
   const fs::path to = kCertificates;
   // The broker reads its certificate and the revocation list only when it starts.
   const bool needs_restart =
-      std::ranges::any_of(std::array{"revoked.crl", "broker/broker.crt"}, [&](const char* name) {
+      std::ranges::any_of(std::array{"broker/broker.crt"}, [&](const char* name) {
         const auto old = read_file(to / name, kMaxCertificateFileBytes);
         const auto given = read_file(from / name, kMaxCertificateFileBytes);
         return !old || !given || *old != *given;
@@ -114,13 +114,10 @@ Status install_cluster_certificates(const fs::path& from) {
   for (const char* name : {"broker", "hub", "manager", "voter", "operator"}) {
     HYPS_CHECK(install_identity(from / name, to));
   }
-  for (const char* name : {"ca.crt", "revoked.crl", "acl", "passwords"}) {
+  HYPS_CHECK(make_folder((to / certs::kPolicyFile).parent_path()));
+  for (const char* name : {"ca.crt", certs::kPolicyFile}) {
     HYPS_TRY(const Blob file, read_file(from / name, kMaxCertificateFileBytes));
     HYPS_CHECK(write_private_file(to / name, file.text()));
-  }
-  // A folder of an earlier release has no policy.
-  if (const auto policy = read_file(from / certs::kPolicyFile, certs::kMaxPolicyBytes)) {
-    HYPS_CHECK(write_private_file(to / certs::kPolicyFile, policy->text()));
   }
   return reload_broker(needs_restart);
 }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <set>
 #include <sstream>
 
 #include "common/base/text.hpp"
@@ -99,62 +98,6 @@ std::optional<int> page_port(const std::string& text) {
     if (line.starts_with("protocol websockets")) return port;
   }
   return std::nullopt;
-}
-
-Result<std::string> secure_listeners(const std::string& text, const std::string& folder,
-                                     const std::string& page_address) {
-  HYPS_TRY(const int port, listener_port(text));
-  const auto page = page_port(text);
-  std::string page_folder;
-  for (const std::string& line : split(text, '\n')) {
-    if (line.starts_with("http_dir ")) page_folder = line;
-  }
-  const std::string certificates = fmt::format(
-      "cafile {0}/ca.crt\ncertfile {0}/broker/broker.crt\nkeyfile {0}/broker/broker.key\n"
-      "crlfile {0}/revoked.crl\nrequire_certificate true\nuse_identity_as_username true\n"
-      "tls_version tlsv1.3\n"
-      // A Raspberry Pi 4 has no AES instructions, and the broker's order decides.
-      "ciphers_tls1.3 TLS_CHACHA20_POLY1305_SHA256:TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256\n",
-      folder);
-  std::string listeners = fmt::format(
-      "\nallow_anonymous false\nacl_file {0}/acl\npassword_file {0}/passwords\n# Users' client IDs "
-      "must start with hyps-, and a service's ID is the name in its certificate,\n"
-      "# so a client cannot take over a service's session.\n"
-      "clientid_prefixes hyps-\n\n"
-      "# Services.\nlistener {1}\nmax_connections 1000\n{2}use_username_as_clientid true\n\n"
-      "# People.\nlistener {3}\nmax_connections 200\n{2}",
-      folder, port, certificates, kPeoplePort);
-  if (page) {
-    // Without socket_domain, Mosquitto 2.0.11 ignores the address of a websocket listener.
-    listeners += fmt::format(
-        "\n# The page, for this machine's browsers.\nlistener {} {}\n"
-        "protocol websockets\nsocket_domain ipv4\n{}\n",
-        *page, page_address, page_folder);
-  }
-  return listeners;
-}
-
-Result<std::string> secured(const std::string& text, const std::string& folder,
-                            const std::string& page_address) {
-  HYPS_TRY(const std::string listeners, secure_listeners(text, folder, page_address));
-  const std::set<std::string> replaced{"listener", "allow_anonymous", "protocol", "socket_domain",
-                                       "http_dir", "password_file",   "acl_file"};
-  std::string kept;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) {
-    if (!replaced.contains(line.substr(0, line.find(' ')))) kept += line + "\n";
-  }
-  return kept + listeners;
-}
-
-bool is_secured(const std::string& text) {
-  return text.find("\nrequire_certificate true") != std::string::npos;
-}
-
-std::string with_tls_1_2(std::string text) {
-  const std::string strict = "tls_version tlsv1.3";
-  const std::size_t at = text.rfind(strict);  // The users' listener follows the services'.
-  return at == std::string::npos ? text : text.replace(at, strict.size(), kTls12Setting);
 }
 
 }  // namespace hyps::cli

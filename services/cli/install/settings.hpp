@@ -31,20 +31,4 @@ std::string listener_address(const std::string& text);
 // That of the listener for browsers, which has `protocol websockets`; nullopt: there is none.
 std::optional<int> page_port(const std::string& text);
 
-// Where people's programs connect once the broker asks for certificates; services stay where they
-// are.
-inline constexpr int kPeoplePort = 8883;
-// The mosquitto.conf `text`, asking for certificates of the authority in `folder`
-// (common/cluster/security), a client's name being that of its certificate; and for a password on
-// the page, which is served at `page_address` only. What else it says stays. Errors: invalid.
-Result<std::string> secured(const std::string& text, const std::string& folder,
-                            const std::string& page_address);
-// Only the part that secured() generates: authentication and listeners.
-Result<std::string> secure_listeners(const std::string& text, const std::string& folder,
-                                     const std::string& page_address);
-bool is_secured(const std::string& text);
-// Lets the users' port in the generated settings accept TLS 1.2 too.
-std::string with_tls_1_2(std::string text);
-inline constexpr const char* kTls12Setting = "tls_version tlsv1.2";
-
 }  // namespace hyps::cli

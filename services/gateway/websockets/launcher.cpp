@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <csignal>
 #include <fstream>
@@ -22,6 +23,8 @@
 #include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/cluster/runtime/config.hpp"
+#include "common/cluster/security/policy.hpp"
+#include "services/broker/plugin_file.hpp"
 #include "services/gateway/websockets/proxy.hpp"
 #include "services/gateway/websockets/sessions.hpp"
 #include "services/gateway/websockets/settings.hpp"
@@ -215,12 +218,27 @@ void preload(const std::string& library) {
   ::setenv("LD_PRELOAD", libraries.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
 }
 
+// Without its gate, the broker would admit nobody, or anybody.
+Status check_gate(const BrokerSettings& settings, const std::filesystem::path& plugin) {
+  if (plugin.empty())
+    return Error{
+        ErrorKind::not_found,
+        fmt::format("a closed broker needs {}, which is not installed", broker::kPluginFile)};
+  if (std::ranges::count(settings.all_lines(), "per_listener_settings true") > 0)
+    return invalid("per_listener_settings would turn off the broker's access control; remove it");
+  HYPS_CHECK(certs::read_policy(settings.access_folder()));
+  return {};
+}
+
 }  // namespace
 
 Status launch_broker(const std::filesystem::path& file, const std::filesystem::path& folder,
                      std::span<char*> command) {
   HYPS_TRY(const Blob text, read_file(file, kMaxSettingsBytes));
-  const BrokerSettings settings{std::string(text.text())};
+  BrokerSettings settings{std::string(text.text())};
+  // A container's ports may be published on loopback alone.
+  const bool is_confined =
+      environment("HYPS_LOOPBACK_ONLY") != "true" && settings.confine_if_open();
   std::string copy = folder / "proxied.conf";
   if (command.empty()) {
     std::ifstream ports(folder / "inner-ports");
@@ -229,14 +247,19 @@ Status launch_broker(const std::filesystem::path& file, const std::filesystem::p
                               settings.with_inner_ports({std::istream_iterator<int>(ports), {}}) +
                                   std::string(added ? added->text() : ""));
   }
+  if (is_confined)
+    fmt::print(
+        stderr,
+        "The broker admits everybody, so it listens only on 127.0.0.1 (docs/security.md).\n");
+  const std::filesystem::path plugin = broker::find_plugin();
+  if (!settings.access_folder().empty()) HYPS_CHECK(check_gate(settings, plugin));
   HYPS_TRY(const auto ports, take_over_listeners(settings));
-  const std::filesystem::path plugin = find_broker_plugin();
   const std::filesystem::path lasting = environment("HYPS_SESSIONS_FOLDER");
-  const std::string session =
-      session_settings(settings.all_lines(), plugin, lasting.empty() ? folder : lasting);
+  const std::string session = session_settings(
+      settings.all_lines(), plugin, lasting.empty() ? folder : lasting, settings.access_folder());
   preload(plugin);
   const std::string changed = settings.with_inner_ports(ports) + session;
-  if (ports.empty() && session.empty()) {
+  if (ports.empty() && session.empty() && !is_confined) {
     copy = file;
   } else if (!write_private_file(copy, changed) ||
              !write_private_file(folder / "added.conf", session) ||

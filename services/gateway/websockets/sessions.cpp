@@ -11,10 +11,12 @@
 #include <algorithm>
 #include <charconv>
 
+#include "common/base/text.hpp"
 #include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/runtime/memory_limit.hpp"
 #include "services/broker/options.hpp"
+#include "services/broker/plugin_file.hpp"
 #include "services/broker/session_file.hpp"
 
 namespace hyps::gateway {
@@ -106,45 +108,41 @@ broker::Options plugin_options(const std::vector<std::string>& lines,
 
 // The operator may have a database, or the broker may only pass images on to other clusters.
 bool rules_out_session(const std::string& line) {
-  const auto has = [&](const char* text) { return line.find(text) != std::string::npos; };
+  const auto words = split(line, ' ');
   return (line.starts_with("persistence") && line != kNoPersistence) ||
          line.starts_with("autosave_") || line == "per_listener_settings true" ||
-         (line.starts_with("topic ") && has("/input") && has(" out"));
+         (line.starts_with("topic ") && line.find("/input") != std::string::npos &&
+          (words.size() == 2 || words[2] == "out"));
 }
 
 }  // namespace
 
-std::filesystem::path find_broker_plugin() {
-  std::error_code ignored;
-  const auto programs = std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path();
-  for (const auto& folder : {programs, programs.parent_path() / "lib/hyps"}) {
-    if (::access((folder / broker::kPluginFile).c_str(), R_OK) == 0)
-      return folder / broker::kPluginFile;
-  }
-  return {};
-}
-
 std::string session_settings(const std::vector<std::string>& lines,
                              const std::filesystem::path& plugin,
-                             const std::filesystem::path& folder) {
-  if (std::ranges::count(lines, kNoPersistence) == 0 ||
-      std::ranges::any_of(lines, rules_out_session))
-    return {};
+                             const std::filesystem::path& folder,
+                             const std::string& access_folder) {
+  const bool has_sessions = std::ranges::count(lines, kNoPersistence) > 0 &&
+                            std::ranges::none_of(lines, rules_out_session);
   std::vector<bus::plugin::Session> sessions;
   std::string settings;
-  if (!plugin.empty()) {
-    const broker::Options options = plugin_options(lines, folder);
+  if (!plugin.empty() && (has_sessions || !access_folder.empty())) {
+    broker::Options options = has_sessions ? plugin_options(lines, folder) : broker::Options();
+    options.received_policy = folder / certs::kReceivedPolicyFile;
     sessions = broker::SessionFile(options.session_file).sessions();
     sessions.push_back(session_for_statistics());
     settings = fmt::format("sys_interval 1\nplugin {}\nplugin_opt_options {}\n", plugin.string(),
                            bus::plugin::encode(options));
+    if (!access_folder.empty())
+      settings += fmt::format("{} {}\n", broker::kAccessSetting, access_folder);
   }
+  if (!has_sessions) return settings;
   // It comes first, so that no saved session can replace its user.
   sessions.insert(sessions.begin(), session_of_hub(lines));
   const std::string database = database_with(sessions);
   // Mosquitto saves by creating a file beside this one, which is impossible.
   const int fd = ::memfd_create("hyps-session", 0);
-  if (fd < 0 || ::write(fd, database.data(), database.size()) != std::ssize(database)) return {};
+  if (fd < 0 || ::write(fd, database.data(), database.size()) != std::ssize(database))
+    return settings;
   // Mosquitto warns of a file that others can read, but root's must stay readable for its user.
   if (::geteuid() != 0) ::fchmod(fd, S_IRUSR);
   // Mosquitto 2.1 would ignore a database behind a link.

@@ -8,13 +8,11 @@
 
 namespace hyps::gateway {
 
-// The path of the broker's plugin, or an empty one if it is not installed.
-std::filesystem::path find_broker_plugin();
-
-// Returns the settings to add to the broker's `lines`, or none if those do not suit such sessions.
-// They name a database in this process's memory and a file in `folder`, which survive exec().
+// Returns the settings to add to the broker's `lines`. They name a database in this process's
+// memory and a file in `folder`, which survive exec(). If `lines` do not suit such sessions, only a
+// closed broker gets the plugin. The plugin's path is empty if it is not installed.
 std::string session_settings(const std::vector<std::string>& lines,
                              const std::filesystem::path& plugin,
-                             const std::filesystem::path& folder);
+                             const std::filesystem::path& folder, const std::string& access_folder);
 
 }  // namespace hyps::gateway

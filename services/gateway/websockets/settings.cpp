@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "common/base/text.hpp"
+#include "services/broker/plugin_file.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -54,6 +55,11 @@ void BrokerSettings::add(const std::string& text, bool follows_includes) {
     std::istringstream words(one.substr(0, one.find_last_not_of(" \t\r") + 1));
     std::getline(words >> line.key >> std::ws, line.value);
     if (line.key.empty() || line.key.starts_with('#')) continue;
+    if (line.key == "plugin" && line.value.ends_with(broker::kPluginFile)) continue;
+    if (line.key == broker::kAccessSetting) {
+      access_folder_ = line.value;
+      continue;
+    }
     if (line.key == "include_dir") {
       if (!follows_includes) continue;
       // Any other folder stays an include, so that a reload finds its changes.
@@ -66,6 +72,23 @@ void BrokerSettings::add(const std::string& text, bool follows_includes) {
     if (line.key == "listener") blocks_.emplace_back();
     blocks_.back().push_back(std::move(line));
   }
+}
+
+bool BrokerSettings::confine_if_open() {
+  bool is_open = false;
+  for (const std::string& line : all_lines()) {
+    if (line.starts_with("allow_anonymous ")) is_open = line.ends_with("true");
+  }
+  if (!is_open || !access_folder_.empty()) return false;
+  bool has_changed = false;
+  for (Block& block : blocks_) {
+    if (block.empty() || block[0].key != "listener" ||
+        block[0].value.find(' ') != std::string::npos)
+      continue;
+    block[0].value += " 127.0.0.1";
+    has_changed = true;
+  }
+  return has_changed;
 }
 
 // Mosquitto keeps a listener whose clients authenticate with TLS.

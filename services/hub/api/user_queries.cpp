@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "common/base/json_text.hpp"
@@ -30,6 +32,12 @@ std::string fault_of(const Config& config, const UserQuery& query) {
   }
   if (query.correlation.size() > kMaxCorrelationBytes) return "its correlation data is too long";
   return {};
+}
+
+bool shows_images(const std::string& what) {
+  return std::ranges::count(
+             std::array{"picture", "pictures", "event_picture", "scene", "checkpoint", "channels"},
+             what) > 0;
 }
 
 Publish reply_to(const UserQuery& query, std::string text) {
@@ -83,6 +91,10 @@ Status on_user_query(const Api& api, const UserQuery& query) {
   };
   if (query.history) {
     read_history(api.state, api.io, *query.history, reply);
+  } else if (parsed.ok() && query.is_public && shows_images(parsed->question.what)) {
+    reply(Error{ErrorKind::unsupported,
+                "only operators and guests may see pictures, and only operators feature maps, on a "
+                "response topic below hyps/c/ and their own name"});
   } else if (parsed.ok()) {
     parsed->question.is_from_operator = query.is_from_operator;
     answer_question(api, parsed->question, reply);

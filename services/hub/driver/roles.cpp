@@ -26,7 +26,8 @@ namespace {
 // A connection beside the serving hub's own, possibly to another node's broker.
 bus::MqttOptions extra_connection(const Config& config) {
   auto options = service::mqtt_options("hub", config.id, config.broker, "seat");
-  options.client_id = "hyps-seat-" + std::to_string(random_number());
+  options.client_id =
+      service::client_id(config.broker, "hyps-seat-" + std::to_string(random_number()));
   options.will_topic.clear();
   return options;
 }
@@ -37,12 +38,10 @@ std::unique_ptr<Seat> make_seat(const Config& config) {
 
 control::AccessFiles access_files(const Config& config) {
   if (config.broker.certificate.empty()) return {};
-  // systemd gives the hub a folder in /run, which hyps-policy.path watches.
-  const char* in_run = std::getenv("RUNTIME_DIRECTORY");  // NOLINT(concurrency-mt-unsafe)
-  const auto own = std::filesystem::absolute(config.data_folder) / control::kFolderName;
   const auto identity = std::filesystem::absolute(config.broker.certificate).parent_path();
-  return {identity.parent_path() / certs::kPolicyFile,
-          (in_run != nullptr ? std::filesystem::path(in_run) : own) / certs::kPolicyFile};
+  const std::filesystem::path of_broker =
+      environment("HYPS_SESSIONS_FOLDER", "/var/lib/hyps/broker");
+  return {identity.parent_path() / certs::kPolicyFile, of_broker / certs::kReceivedPolicyFile};
 }
 
 Result<control::Options> control_options(const Config& config) {

@@ -52,7 +52,9 @@ void Outbox::restore(std::map<Position, std::int64_t> sizes, std::string_view su
   saved_ = plugin::decode<decltype(saved_)>(subscribers).value_or(saved_);
   for (const plugin::Session& one : saved_) {
     latest_ = std::max(latest_, one.acknowledged);
-    subscribers_[one.key()] = one;
+    // Earlier releases kept one for each user of an ID.
+    plugin::Session& kept = subscribers_.try_emplace(one.id, one).first->second;
+    if (one.seen_day > kept.seen_day) kept = one;
   }
 }
 
@@ -74,12 +76,12 @@ void Outbox::keep(Publish& outcome) {
 
 // Returns the position up to which the subscriber needs nothing.
 Outbox::Position Outbox::track(const plugin::Session& reported, bool is_current) {
-  const auto [entry, is_unknown] = subscribers_.try_emplace(reported.key(), reported);
+  const auto [entry, is_unknown] = subscribers_.try_emplace(reported.id, reported);
   plugin::Session& one = entry->second;
   const Position acknowledged = is_current ? reported.acknowledged : plugin::kUnknown;
   const bool is_new = is_unknown || reported.is_new;
   if (is_new) one.acknowledged = acknowledged == plugin::kUnknown ? latest_ : acknowledged;
-  if (is_new || acknowledged > one.acknowledged) overtaken_.erase(one.key());
+  if (is_new || acknowledged > one.acknowledged) overtaken_.erase(one.id);
   one.acknowledged = std::max(one.acknowledged, std::min(acknowledged, latest_));
   one.seen_day = day_of(s_.now);
   one.is_new = false;
@@ -87,7 +89,7 @@ Outbox::Position Outbox::track(const plugin::Session& reported, bool is_current)
   one.filters.clear();
   for (const auto& [node, broker] : brokers_) {
     for (const plugin::Session& same : broker.report.sessions) {
-      if (same.id != one.id || same.user != one.user) continue;
+      if (same.id != one.id) continue;
       for (const auto& [filter, qos] : same.filters)
         one.filters[filter] = std::max(one.filters[filter], qos);
     }
@@ -106,7 +108,7 @@ void Outbox::on_report(const BrokerReported& event) {
   bool needs_reply = !is_current || !report.ended.empty();
   for (const std::string& key : report.ended) {
     const auto has_it = [&](const auto& broker) {  // The subscriber may have moved there.
-      return std::ranges::count(broker.second.report.sessions, key, &plugin::Session::key) > 0;
+      return std::ranges::count(broker.second.report.sessions, key, &plugin::Session::id) > 0;
     };
     if (std::ranges::none_of(brokers_, has_it)) subscribers_.erase(key);
   }
@@ -129,8 +131,8 @@ void Outbox::resume(const std::string& node, std::optional<plugin::Mark> mark) {
   broker->second.resumed_at = s_.now.steady;
   plugin::Resume resume{run(), latest_};
   for (const plugin::Session& reported : broker->second.report.sessions) {
-    if (const plugin::Session* one = lookup(subscribers_, reported.key()))
-      resume.acknowledged[one->key()] = one->acknowledged;
+    if (const plugin::Session* one = lookup(subscribers_, reported.id))
+      resume.acknowledged[one->id] = one->acknowledged;
   }
   Publish message{
       .topic = plugin::kResumeTopic, .payload = plugin::encode(resume), .follower = node};
@@ -169,7 +171,7 @@ void Outbox::forget_absent() {
   const std::int64_t today = day_of(s_.now);
   for (const auto& [node, broker] : brokers_) {
     for (const plugin::Session& reported : broker.report.sessions) {
-      if (plugin::Session* one = lookup(subscribers_, reported.key())) one->seen_day = today;
+      if (plugin::Session* one = lookup(subscribers_, reported.id)) one->seen_day = today;
     }
   }
   std::erase_if(subscribers_, [&](const auto& one) {
@@ -216,8 +218,7 @@ void Outbox::update_health() {
     health.images_refused += broker.report.images_refused;
     health.messages_dropped += broker.report.messages_dropped;
   }
-  for (const std::string& key : overtaken_)
-    health.overtaken.push_back(key.substr(key.find('\n') + 1));
+  health.overtaken.assign(overtaken_.begin(), overtaken_.end());
   if (std::exchange(health_, health) != health) due_.status = true;
 }
 
