@@ -4,6 +4,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
+#include "common/base/private_folder.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/security/certs.hpp"
 #include "common/cluster/security/pseudonym.hpp"
@@ -19,8 +20,7 @@ std::string random_text() { return seal::pseudonym(seal::new_key(), {}).substr(1
 Status make_private_folder(const fs::path& folder) {
   std::error_code error;
   fs::remove_all(folder, error);
-  fs::create_directories(folder, error);
-  if (!error) fs::permissions(folder, fs::perms::owner_all, error);
+  error = create_private_folder(folder);
   return error ? Error{ErrorKind::io, folder.string() + ": " + error.message()} : Status();
 }
 

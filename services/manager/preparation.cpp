@@ -8,6 +8,7 @@
 #include "common/base/file.hpp"
 #include "common/base/file_digest.hpp"
 #include "common/base/ids.hpp"
+#include "common/base/private_folder.hpp"
 #include "common/base/units.hpp"
 
 namespace hyps::manager {
@@ -125,6 +126,7 @@ std::vector<protocol::Message> Preparation::begin(Milliseconds now) {
                            format_bytes(static_cast<std::int64_t>(limit_bytes_)));
     return {};
   }
+  create_private_folder(folder_);  // If this fails, so does the next step.
   for (const char* name : {"files", "model", "bundles"}) {
     if (const Status made = make(folder_ / name); !made) {
       fail(Cause::passing, made.error().message);

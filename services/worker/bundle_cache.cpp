@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/file_digest.hpp"
+#include "common/base/private_folder.hpp"
 #include "common/cluster/protocol/large_models.hpp"
 
 namespace hyps::worker {
@@ -55,7 +56,7 @@ Status BundleCache::open() {
   std::error_code error;
   fs::remove_all(folder_ / "open", error);
   for (const char* name : {"files", "packed", "open"}) {
-    fs::create_directories(folder_ / name, error);
+    error = create_private_folder(folder_ / name);
     if (error) return failed("create", folder_ / name, error);
   }
   std::vector<CachedFile> cached;

@@ -3,6 +3,7 @@
 #include <string>
 #include <system_error>
 
+#include "common/base/private_folder.hpp"
 #include "common/cluster/store/image_files.hpp"
 
 namespace hyps::store {
@@ -27,7 +28,7 @@ void keep(const fs::path& file, const fs::path& target, std::error_code& error) 
 }
 
 void keep_files(const fs::path& folder, const fs::path& copy, std::error_code& error) {
-  fs::create_directories(copy, error);
+  error = create_private_folder(copy);
   if (error) return;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
     if (!at->is_regular_file() || at->path().filename() == "LOCK") continue;

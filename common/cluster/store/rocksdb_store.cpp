@@ -20,6 +20,7 @@
 #include <optional>
 #include <system_error>
 
+#include "common/base/private_folder.hpp"
 #include "common/base/proc_file.hpp"
 #include "common/cluster/store/backup_folder.hpp"
 #include "common/cluster/store/damaged_copy.hpp"
@@ -275,6 +276,7 @@ class RocksStore final : public Store {
     rocksdb::Status status = !db ? closed() : rocksdb::Checkpoint::Create(db->rocks.get(), &made);
     const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
     if (status.ok()) status = checkpoint->CreateCheckpoint(folder.string());
+    make_private(folder);  // A copy of the backup keeps this mode.
     return as_status(status, "cannot write the backup " + folder.string());
   }
 
@@ -546,8 +548,7 @@ Result<std::unique_ptr<Store>> open_unsynced_store(const std::filesystem::path& 
 
 Result<MainStore> open_main_store(const std::filesystem::path& folder,
                                   const Encryption& encryption) {
-  std::error_code failed;
-  std::filesystem::create_directories(folder, failed);
+  const std::error_code failed = create_private_folder(folder);
   if (failed == std::errc::no_space_on_device) {
     return Error{ErrorKind::overloaded, "the disk of " + folder.string() + " is full"};
   }

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "common/base/file.hpp"
+#include "common/base/private_folder.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/transport/probe.hpp"
@@ -266,8 +267,10 @@ Result<int> run(Cli& cli, const UpOptions& options) {
   std::unique_ptr<ScratchFolder> temporary;
   if (options.folder.empty()) temporary = std::make_unique<ScratchFolder>("hyps-up");
   const fs::path folder = options.folder.empty() ? temporary->path() : fs::absolute(options.folder);
+  // A folder that exists may hold the user's other files. Each service closes its own part of it.
   std::error_code error;
-  fs::create_directories(folder / "logs", error);
+  if (!fs::exists(folder, error)) error = create_private_folder(folder);
+  if (!error) error = create_private_folder(folder / "logs");
   if (error)
     return Error{ErrorKind::io, "cannot create " + folder.string() + ": " + error.message()};
   HYPS_TRY(const auto nodes, choose_ports(options.ports, options.control_nodes, folder));

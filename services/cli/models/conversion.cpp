@@ -12,6 +12,7 @@
 #include "common/base/digest.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
+#include "common/base/private_folder.hpp"
 #include "common/base/text.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/model/pretrained/pretrained.hpp"
@@ -109,6 +110,7 @@ Result<fs::path> convert(const fs::path& folder, const cnn::Shape& input) {
   const fs::path place =
       cache_folder("converted") / digest_of(fs::canonical(folder, error).native()).hex();
   const fs::path file = place / stamp / "model.onnx";
+  create_private_folder(place.parent_path());
   if (hold(file)) return file;
   fs::create_directories(place, error);
   const Descriptor lock = Descriptor::for_writing(place.string() + ".lock", O_CREAT, 0666);

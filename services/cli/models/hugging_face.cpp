@@ -16,6 +16,7 @@
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
+#include "common/base/private_folder.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/http/client.hpp"
@@ -113,8 +114,8 @@ bool has_checksum(const fs::path& file, const std::string& checksum) {
 fs::path folder_of(const std::string& name) { return cache_folder("hugging-face") / name; }
 
 Status create_cache(const fs::path& folder) {
-  std::error_code error;
-  fs::create_directories(folder, error);
+  std::error_code error = create_private_folder(folder_of(""));  // A model may be private.
+  if (!error) fs::create_directories(folder, error);
   if (!error) return {};
   return Error{ErrorKind::io,
                fmt::format("cannot create {}: {}; set XDG_CACHE_HOME to a writable folder",

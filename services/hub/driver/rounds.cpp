@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/private_folder.hpp"
 #include "common/cluster/messaging/parcel.hpp"
 #include "common/cluster/protocol/codec.hpp"
 #include "common/vision/image/shrink.hpp"
@@ -407,8 +408,9 @@ struct Act {
 
   // On another file system it copies gigabytes.
   void operator()(const WriteBackup& e) const {
-    const auto folder = hub.backup_folder_ / e.name;
-    hub.ports_.aside("backup", [store = hub.ports_.store, folder]() -> Event {
+    hub.ports_.aside("backup", [store = hub.ports_.store, all = hub.backup_folder_, e]() -> Event {
+      const auto folder = all / e.name;
+      create_private_folder(all);  // If this fails, so does the backup.
       const Status written = store->backup(folder);
       return BackupWritten{written.ok() ? Result<std::string>(folder.string())
                                         : Result<std::string>(written.error())};

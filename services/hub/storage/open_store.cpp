@@ -4,8 +4,10 @@
 #include <string>
 #include <system_error>
 #include <thread>
+#include <vector>
 
 #include "common/base/file.hpp"
+#include "common/base/private_folder.hpp"
 #include "common/base/time.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/store/buffered_store.hpp"
@@ -33,6 +35,23 @@ void warn_if_readable(const fs::path& file) {
   if ((mode & fs::perms::others_all) != fs::perms::none) {
     runtime::log_warn("store.key_readable", {{"why", "everybody on this machine may read it"},
                                              {"do", "chmod o= " + file.string()}});
+  }
+}
+
+// Earlier releases left the copies beside the store, and the backups, to the umask.
+void close_to_other_users(const Config& config) {
+  std::error_code error;
+  const fs::path data = fs::canonical(config.data_folder, error);
+  std::vector<fs::path> folders{data, config.data_folder + ".damaged", backup_folder(config)};
+  for (fs::directory_iterator at(data.parent_path(), error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->path().native().starts_with(data.native() + ".old-")) folders.push_back(at->path());
+  }
+  for (const fs::path& folder : folders) {
+    if (make_private(folder)) continue;
+    runtime::log_warn(
+        "store.folder_readable",
+        {{"folder", folder.string()}, {"do", "use a folder that belongs to the hub's user alone"}});
   }
 }
 
@@ -80,6 +99,7 @@ Result<std::shared_ptr<store::Store>> open_store(const Config& config,
     auto store = store::open_rocksdb(config.data_folder, encryption,
                                      Milliseconds(config.checkpoint_sync_ms));
     if (store.ok()) {
+      close_to_other_users(config);
       if (!encryption.key.empty() && encryption.is_wanted) tell_readable_copies(config);
       return store::make_buffered_store(std::move(*store));
     }
