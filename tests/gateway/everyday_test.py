@@ -129,7 +129,8 @@ class Everyday(unittest.TestCase):
         server.status, server.posts = 503, queue.Queue()
         results = site.subscribe("hyps/camera/door/result")
         site.hyps("camera", "add", "door", self.url, "--only", "person", "--display-name",
-                  "Haustür", "--webhook", f"http://127.0.0.1:{server.server_port}/s3cret?a=[1]")
+                  "Haustür", "--webhook", f"http://127.0.0.1:{server.server_port}/s3cret?a=[1]",
+                  "--webhook-picture", "full")
         eventually(lambda: "status 503 (1 events waiting" in site.json("get", "status")["problem"])
         results.until(detections="Person")
         site.hyps("camera", "set", "door", "--fps", "4")

@@ -148,7 +148,8 @@ class Ntfy(unittest.TestCase):
         site.spawn("ntfy", PROGRAMS / "ntfy", "serve", "--listen-http", address, "--base-url",
                    f"http://{address}", "--attachment-cache-dir", "attachments")
         site.hyps("camera", "add", "door", start_webcam(site).url + "/stream", "--only", "person",
-                  "--display-name", "Haustür", "--webhook", f"http://{address}/door")
+                  "--display-name", "Haustür", "--webhook", f"http://{address}/door",
+                  "--webhook-picture", "full")
         message = json.loads(eventually(lambda: fetch(f"http://{address}/door/json?poll=1")))
         self.assertEqual((message["title"], message["message"]), ("Haustür", "Person entered"))
         self.assertEqual(fetch(message["attachment"]["url"])[:2], b"\xff\xd8")
@@ -157,7 +158,8 @@ class Ntfy(unittest.TestCase):
         site, address = self.enterContext(Installation()).start(), f"127.0.0.1:{free_port()}"
         site.spawn("ntfy", PROGRAMS / "ntfy", "serve", "--listen-http", address)
         site.hyps("camera", "add", "door", start_webcam(site).url + "/stream", "--only", "person",
-                  "--webhook", f"http://{address}/door")
+                  "--webhook", f"http://{address}/door",
+                  "--webhook-picture", "full")
         message = json.loads(eventually(lambda: fetch(f"http://{address}/door/json?poll=1")))
         self.assertEqual(message["message"], "Person entered")
         eventually(lambda: "attachments not allowed" in site.hyps("get", "status"))

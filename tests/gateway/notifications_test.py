@@ -77,7 +77,7 @@ class Notifications(unittest.TestCase):
         self.assertEqual([one for one in self.events() if one["event"] == "enter"], [second])
 
     def test_the_sentence_follows_a_refused_picture(self):
-        self.add("shed", "/s3cret", "--only", "person")
+        self.add("shed", "/s3cret", "--only", "person", "--webhook-picture", "full")
         self.publish("shed")
         self.assertEqual(self.server.posts.get(timeout=60)[2], b"Person entered")
         problem = eventually(lambda: self.site.json("get", "status")["problem"])
@@ -94,7 +94,7 @@ class Notifications(unittest.TestCase):
             form = email.message_from_bytes(headers.as_bytes() + body)
             return path, {part.get_param("name", header="Content-Disposition"):
                           part.get_payload(decode=True) for part in form.get_payload()}
-        self.add("shed", "/bot1:a?chat_id=2", "--display-name", "*@all")
+        self.add("shed", "/bot1:a?chat_id=2", "--display-name", "*@all", "--webhook-picture", "full")
         self.assertEqual(send("--webhook-format", "gotify")[1],
                          {"title": "*@all", "message": "this is a test", "priority": 5})
         path, form = send("--webhook-format", "discord")

@@ -84,6 +84,8 @@ Result<CameraAdmin::Report> CameraAdmin::add(const std::string& name,
   HYPS_CHECK(fill(camera, texts));
   HYPS_CHECK(check(camera));
   HYPS_TRY(const Records records, fetch_records(client));
+  if (records.cameras.contains(name) && !texts.contains("certificate"))
+    keep_certificate(records.cameras.at(name), camera);
   HYPS_TRY(camera.model, choose_model(client, camera.model));
   HYPS_CHECK(check_labels(client, camera.model, camera, camera.notifications.labels));
   if (!texts.contains("motion")) {

@@ -30,7 +30,26 @@ Status set_address(Camera& camera, std::string url) {
   HYPS_CHECK(video::check_password(url));
   HYPS_TRY(const video::Kind kind, video::kind_of(url));
   if (url != camera.url) camera.asks_for_mjpeg = kind == video::Kind::device;
+  if (video::tls_endpoint(url) != video::tls_endpoint(camera.url)) camera.certificate.clear();
   camera.url = std::move(url);
+  return {};
+}
+
+// Browsers and openssl print a fingerprint with separators.
+Status set_certificate(Camera& camera, const std::string& text) {
+  std::string pin = lower_case(text);
+  std::erase_if(pin, [](char c) { return c == ':' || c == ' '; });
+  if (!text.empty() && !video::is_fingerprint(pin) && pin != video::kTrustedCertificate &&
+      pin != video::kAnyCertificate)
+    return invalid("'" + printable(text) + "' is not a SHA-256 fingerprint, trusted, any or auto");
+  camera.certificate = pin;
+  return {};
+}
+
+// The next webhook may be another service, which gets no pictures unasked.
+Status set_webhook(Camera& camera, const std::string& url) {
+  if (url.empty() && !camera.webhook.empty()) camera.notifications.picture = "none";
+  camera.webhook = url;
   return {};
 }
 
@@ -52,6 +71,8 @@ Json redacted_json(Camera camera) {
   }
   json.erase("mjpeg");
   json.erase("fixed_size");
+  json.erase("certificate");
+  json.erase("webhook_picture");
   return json;
 }
 
@@ -76,6 +97,9 @@ SettingTable settings_of(Camera& c) {
               "file; mqtt takes the images on hyps/MODEL/input/NAME; - reads it from standard input",
               kDashboard | kSecret | kRequired)
           .stored_as("url").parsed_by(std::bind_front(set_address, std::ref(c))),
+      Setting("certificate", &c.certificate, "SHA-256 fingerprint of an https or rtsps camera's "
+              "certificate, trusted for the system's authorities, or any [the first that it shows]")
+          .cleared_by("auto").parsed_by(std::bind_front(set_certificate, std::ref(c))),
       Setting("enabled", &c.is_enabled, "A camera that is off is not read", kDashboard),
       Setting("display_name", &c.display_name, "Name on the dashboard and in Home Assistant",
               kDashboard | kRequired).parsed_by(set_name),
@@ -103,12 +127,12 @@ SettingTable settings_of(Camera& c) {
               "detector]"),
       Setting("sensitivity", &c.sensitivity, "Of --motion. Raise it for small or distant objects")
           .between(0, 1).needs("motion"),
-      Setting("webhook", &c.webhook, "URL that gets each event but leave, with its image",
-              kDashboard | kSecret).cleared_by("none"),
+      Setting("webhook", &c.webhook, "URL that gets each event but leave", kDashboard | kSecret)
+          .cleared_by("none").parsed_by(std::bind_front(set_webhook, std::ref(c))),
       Setting("webhook_format", &n.format, "The service behind the webhook; plain suits ntfy",
               kDashboard).one_of({"plain", "telegram", "discord", "gotify"}),
-      Setting("webhook_picture", &n.picture, "A small picture has the object's box drawn",
-              kDashboard).one_of({"full", "small", "none"}),
+      Setting("webhook_picture", &n.picture, "Picture in each message; a small one has the "
+              "object's box", kDashboard).one_of({"full", "small", "none"}).needs("webhook"),
       Setting("webhook_once", &n.once, "Send one message per visit", kDashboard),
       Setting("webhook_labels", &n.labels, "Send messages only for these labels and groups",
               kDashboard).cleared_by("all"),
@@ -123,8 +147,8 @@ SettingTable settings_of(Camera& c) {
               "0 to 1", kDashboard | kRequired).as_option("--zone"),
       Setting("lines", &c.lines, "Report objects that cross this line: NAME=X,Y,X,Y, from 0 to 1",
               kDashboard).as_option("--line"),
-      Setting("masks", &c.masks, "Ignore motion and objects in this polygon: NAME=X,Y,X,Y,X,Y, "
-              "from 0 to 1", kDashboard).as_option("--mask"),
+      Setting("masks", &c.masks, "Ignore motion and objects in this polygon, and blank it in "
+              "pictures: NAME=X,Y,X,Y,X,Y, from 0 to 1", kDashboard).as_option("--mask"),
       Setting("applies_to", &c.applies_to, "Limit a zone, line or mask to these labels and groups: "
               "drive=vehicle"),
       Setting("min_stay", &c.min_stays, "Seconds in a zone before an object enters it: porch=10"),
@@ -170,6 +194,12 @@ Status fill(Camera& camera, const SettingTexts& texts) {
   return {};
 }
 
+void keep_certificate(const Camera& before, Camera& camera) {
+  if (camera.certificate.empty() &&
+      video::tls_endpoint(camera.url) == video::tls_endpoint(before.url))
+    camera.certificate = before.certificate;
+}
+
 Json full_json(Camera camera) {
   Json json;
   for (const Setting& row : stored_rows(camera)) json[row.stored] = row.json();
@@ -188,6 +218,7 @@ void to_json(Json& json, const Camera& camera) {
 
 void from_json(const Json& json, Camera& camera) {
   camera = {};
+  if (json.contains("webhook")) camera.notifications.picture = "full";  // Until 0.7.0.
   for (const Setting& row : stored_rows(camera)) {
     if (row.is(Setting::kRequired) || json.contains(row.stored)) row.read(json.at(row.stored));
   }
@@ -242,7 +273,9 @@ int large_frame_side(const Camera& camera, std::size_t cameras, std::int64_t max
 
 Json public_json(const Camera& camera) {
   Json json = redacted_json(camera);
-  json.update({{"motion", camera.motion}, {"confirm", camera.confirm}});
+  json.update({{"motion", camera.motion},
+               {"confirm", camera.confirm},
+               {"webhook_picture", camera.notifications.picture}});
   return json;
 }
 

@@ -9,10 +9,10 @@ inline constexpr const char* kCameraRecords = "camera/";
 inline constexpr int kDefaultFrameSide = 1280;
 inline constexpr int kMaxFrameSide = 4096;
 
-// What a camera's webhook is told, and how. The defaults are those of 0.5.0.
+// What a camera's webhook is told, and how.
 struct Notifications {
   std::string format = "plain";
-  std::string picture = "full";
+  std::string picture = "none";
   bool once = false;
   std::set<std::string> labels = {};
   std::set<std::string> zones = {};  // And lines, in lower case.
@@ -40,6 +40,7 @@ struct Camera : tracking::Rules {
   bool asks_for_mjpeg = false;
   bool has_fixed_size = false;  // `max_side` was asked for, so it holds for every model.
   bool is_enabled = true;
+  std::string certificate = {};  // Its pin. While there is none, the gateway stores the first.
   std::string webhook = {};
   Notifications notifications = {};
   bool operator==(const Camera&) const = default;
@@ -53,6 +54,9 @@ std::set<std::string> differences(Camera a, Camera b);
 Status change(Camera& camera, const SettingTexts& texts);
 // The same for a camera without zones, lines and masks, each of which may be named only once.
 Status fill(Camera& camera, const SettingTexts& texts);
+
+// Gives a new definition without a pin that of the old one, if both name the same server.
+void keep_certificate(const Camera& before, Camera& camera);
 
 // The record omits the later releases' keys while they have the values above. This has them all.
 Json full_json(Camera camera);

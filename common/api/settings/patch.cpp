@@ -29,7 +29,15 @@ Result<std::string> Patch::applied_to(const std::string& record) const try {
   Json json = parse_json_or_discard(record);
   if (!json.is_object() && !changes.contains("name"))
     return Error{ErrorKind::not_found, key + " has been removed meanwhile"};
+  const Json expected = changes.value(kCondition, Json::object());
+  for (const auto& [name, value] : expected.items()) {
+    if (json.value(name, Json()) != value) return invalid(key + " has been changed meanwhile");
+  }
+  // A missing key means a full picture only for a webhook that an earlier release has stored.
+  if (key.starts_with(kCameraRecords) && json.is_object() && !json.contains("webhook"))
+    json.emplace("webhook_picture", "none");
   json.merge_patch(changes);
+  json.erase(kCondition);
   if (!key.starts_with(kCameraRecords)) return dump(json);
   // Two valid changes may not fit together.
   const auto camera = json.get<Camera>();

@@ -9,6 +9,9 @@ namespace hyps {
 inline constexpr std::size_t kMaxRecords = 256;
 
 struct Patch {
+  // This key of `changes` holds values that the record must have. Null stands for a missing key.
+  static constexpr const char* kCondition = "only_if";
+
   std::string key;
   Json changes;  // A JSON merge patch (RFC 7386).
 

@@ -76,6 +76,15 @@ void Socket::connect_tls(SSL_CTX* context) {
   if (tls_ != nullptr) ::SSL_set_connect_state(tls_);
 }
 
+bool Socket::handshake() {
+  while (tls_ != nullptr) {
+    const int result = ::SSL_do_handshake(tls_);
+    if (result == 1) return true;
+    if (!wait_after(result, POLLIN)) break;
+  }
+  return false;
+}
+
 bool Socket::begins_with_plain_http() const {
   char first = 0;
   return wait_for(POLLIN) && ::recv(fd_, &first, 1, MSG_PEEK) == 1 && first >= 'A' && first <= 'Z';

@@ -27,6 +27,8 @@ class Socket {
   static std::unique_ptr<Socket> connect(const Address& address, Milliseconds timeout);  // Or null.
   void accept_tls(SSL_CTX* context);   // The first read performs the handshake.
   void connect_tls(SSL_CTX* context);  // The first write performs the handshake.
+  bool handshake();                    // Performs it now.
+  [[nodiscard]] SSL* tls() const { return tls_; }
   // Waits for the first byte, and leaves it unread.
   [[nodiscard]] bool begins_with_plain_http() const;
   [[nodiscard]] std::string peer() const;  // Its IP address.

@@ -1,1 +1,1 @@
-hyps_component(video HOT USES base image LINKS fmt::fmt)
+hyps_component(video HOT USES base image LINKS hyps_http ssl crypto fmt::fmt)

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <set>
 #include <utility>
 
 #include "common/base/printable.hpp"
+#include "common/base/text.hpp"
 
 namespace hyps::video {
 namespace {
@@ -55,6 +57,23 @@ Result<Kind> kind_of(const std::string& url) {
 bool is_local(const std::string& url) {
   return std::ranges::any_of(std::array{"/", "udp://", "tcp://127.", "tcp://localhost:"},
                              [&](const char* prefix) { return url.starts_with(prefix); });
+}
+
+std::optional<Endpoint> tls_endpoint(const std::string& url) {
+  const bool is_https = url.starts_with("https://");
+  if (!is_https && !url.starts_with("rtsps://")) return std::nullopt;
+  Endpoint server{lower_case(host_and_port_of(url)), is_https ? 443 : 322};
+  std::string& host = server.host;
+  if (const std::size_t colon = host.rfind(':'); colon != host.npos && !host.ends_with(']')) {
+    std::from_chars(host.data() + colon + 1, host.data() + host.size(), server.port);
+    host.erase(colon);
+  }
+  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+  return server;
+}
+
+bool is_fingerprint(const std::string& pin) {
+  return pin.size() == 64 && pin.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
 std::string redacted(const std::string& url) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,6 +20,19 @@ Result<Kind> kind_of(const std::string& url);
 
 // Whether the address leads to a different source on each machine.
 bool is_local(const std::string& url);
+
+struct Endpoint {
+  std::string host;
+  int port = 0;
+  bool operator==(const Endpoint&) const = default;
+};
+// The server of an https or rtsps URL.
+std::optional<Endpoint> tls_endpoint(const std::string& url);
+
+// A camera's certificate is pinned by its SHA-256 fingerprint, or by one of these words.
+inline constexpr const char* kTrustedCertificate = "trusted";  // By the system's authorities.
+inline constexpr const char* kAnyCertificate = "any";
+bool is_fingerprint(const std::string& pin);
 
 // Hides everything but the scheme, host and port, because paths and queries hold passwords too.
 std::string redacted(const std::string& url);

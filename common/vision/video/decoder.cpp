@@ -40,11 +40,15 @@ Result<std::unique_ptr<Decoder>> Decoder::start(const Source& source) {
   HYPS_CHECK(find_ffmpeg());
   const Command command = command_for(source);
   std::unique_ptr<Decoder> decoder(new Decoder(source.is_live));
+  if (checks_certificate(source)) {
+    HYPS_TRY(decoder->proxy_, TlsProxy::start(source));
+  }
   Descriptor input = Descriptor::in_memory(command.input);
   auto [log, log_end] = Descriptor::pipe();
   for (const auto& arguments : command.stages) {
     auto [output, output_end] = Descriptor::pipe();
     Invocation stage{arguments, {input.number(), output_end.number(), log_end.number()}};
+    if (decoder->proxy_) stage.environment = decoder->proxy_->environment();
     stage.niceness = kDecodingNiceness;
     HYPS_TRY(decoder->children_.emplace_back(), ChildProcess::start(std::move(stage)));
     input = std::move(output);

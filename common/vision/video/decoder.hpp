@@ -8,6 +8,7 @@
 #include "common/base/time.hpp"
 #include "common/vision/video/ffmpeg.hpp"
 #include "common/vision/video/frame_parser.hpp"
+#include "common/vision/video/tls_proxy.hpp"
 
 namespace hyps::video {
 
@@ -25,6 +26,8 @@ class Decoder {
   [[nodiscard]] bool has_failed() const { return has_failed_; }
   // The end of ffmpeg's log. It may contain passwords.
   [[nodiscard]] const std::string& log() const { return parser_.log(); }
+  // Why ffmpeg's latest connection over TLS was not made, or "".
+  [[nodiscard]] std::string tls_problem() const { return proxy_ ? proxy_->problem() : ""; }
   [[nodiscard]] bool is_connected() const { return parser_.is_connected(); }
   [[nodiscard]] bool has_seen_damage() const { return parser_.has_seen_damage(); }
 
@@ -39,6 +42,7 @@ class Decoder {
   void read_log();
   void reap();
 
+  std::unique_ptr<TlsProxy> proxy_;  // It outlives the children, so that nobody else gets its port.
   std::vector<ChildProcess> children_;
   bool has_failed_ = false;
   Descriptor frames_;

@@ -90,6 +90,7 @@ std::optional<std::string> diagnose_file_or_device(const Source& source, const E
 }  // namespace
 
 std::optional<Source> next_attempt(Source source, const Ending& ending) {
+  if (!ending.tls_problem.empty()) return std::nullopt;
   const bool is_snapshot = source.kind == Kind::http && ending.frames == 1;
   const bool is_playlist_done = source.kind == Kind::snapshots && ending.frames > 1;
   if (!ending.has_failed && (is_snapshot || is_playlist_done)) {
@@ -105,6 +106,7 @@ std::optional<Source> next_attempt(Source source, const Ending& ending) {
 }
 
 std::string diagnose(const Source& source, const Ending& ending) {
+  if (!ending.tls_problem.empty()) return ending.tls_problem;
   if (says(ending, {"Unrecognized option"}))
     return "ffmpeg is too old; install version 5.1 or later";
   const bool is_path = source.kind == Kind::file || source.kind == Kind::device;

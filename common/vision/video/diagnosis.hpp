@@ -13,6 +13,7 @@ struct Ending {
   std::string log;
   std::size_t frames = 0;
   bool has_failed = true;  // By its exit status.
+  std::string tls_problem = {};
 };
 
 // How to read a camera next, if this ending does not yet mean that it has failed.

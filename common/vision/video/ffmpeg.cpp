@@ -41,8 +41,8 @@ std::string playlist_of(const Source& source) {
 
 const char* protocols_of(const Source& source) {
   if (source.kind == Kind::socket) return "pipe,tcp,udp";
-  if (source.kind == Kind::rtsp) return "pipe,rtsp,rtsps,rtp,tcp,udp,tls";
-  return "pipe,data,rtsp,rtsps,rtp,http,https,tcp,tls";
+  if (source.kind == Kind::rtsp) return "pipe,rtsp,rtsps,rtp,tcp,udp,tls,httpproxy";
+  return "pipe,data,rtsp,rtsps,rtp,http,https,tcp,tls,httpproxy";
 }
 
 // Unlike the fps filter, these expressions neither delay nor duplicate frames.
@@ -90,6 +90,10 @@ std::string filters_of(const Source& source) {
 }
 
 }  // namespace
+
+bool checks_certificate(const Source& source) {
+  return tls_endpoint(source.url) && source.certificate != kAnyCertificate;
+}
 
 Command command_for(const Source& source) {
   Command command;

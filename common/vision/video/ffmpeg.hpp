@@ -17,10 +17,15 @@ struct Source {
   int max_side = 0;      // Larger frames are scaled down. 0 keeps their size.
   bool only_key_frames = false;
   bool only_reference_frames = false;  // Skips the frames on which no other frame depends.
-  bool asks_for_mjpeg = false;  // A device is asked for MJPEG at `fps`, `max_side` pixels wide.
-  bool logs_headers = false;    // Shows the camera's replies. It is too verbose for decoding.
-  bool is_sandboxed = false;    // The package's systemd unit hides some folders from ffmpeg.
+  bool asks_for_mjpeg = false;   // A device is asked for MJPEG at `fps`, `max_side` pixels wide.
+  bool logs_headers = false;     // Shows the camera's replies. It is too verbose for decoding.
+  bool is_sandboxed = false;     // The package's systemd unit hides some folders from ffmpeg.
+  std::string certificate = {};  // The pin. A trusted certificate is accepted whatever it is.
+  std::string camera = {};       // Its name, for the command that accepts another certificate.
 };
+
+// Whether ffmpeg must connect through a TlsProxy.
+bool checks_certificate(const Source& source);
 
 struct Command {
   std::vector<std::vector<std::string>> stages;  // Each process reads the output of the one before.

@@ -27,7 +27,9 @@ Result<std::vector<Blob>> record_camera(Client& client, const std::string& name,
                        .fps = 1,
                        .rotation = camera->second.rotation,
                        .max_side = kMaxSide,
-                       .asks_for_mjpeg = camera->second.asks_for_mjpeg};
+                       .asks_for_mjpeg = camera->second.asks_for_mjpeg,
+                       .certificate = camera->second.certificate,
+                       .camera = name};
   HYPS_TRY(auto decoder, video::Decoder::start(source));
   Progress progress("recording " + name);
   std::vector<Blob> frames;
@@ -38,7 +40,8 @@ Result<std::vector<Blob>> record_camera(Client& client, const std::string& name,
       frames.push_back(Blob::of(std::move(jpeg)));
       continue;
     }
-    const video::Ending ending{decoder->log(), frames.size(), decoder->has_failed()};
+    const video::Ending ending{decoder->log(), frames.size(), decoder->has_failed(),
+                               decoder->tls_problem()};
     auto next = video::next_attempt(source, ending);
     if (!next || !decoder->has_ended()) {
       return Error{ErrorKind::io, "this machine cannot read the camera, so pass a recording: " +

@@ -158,6 +158,13 @@ class ChangePlanner {
     if (present != records_.cameras.end() && !source.places.contains("enabled")) {
       camera.is_enabled = present->second.is_enabled;
     }
+    if (present != records_.cameras.end()) {
+      keep_certificate(present->second, camera);
+      // An export of 0.7.0 leaves out a full picture.
+      if (!source.places.contains("webhook_picture") && !camera.webhook.empty() &&
+          camera.webhook == present->second.webhook)
+        camera.notifications.picture = present->second.notifications.picture;
+    }
     if (present == records_.cameras.end() || present->second.url != camera.url) {
       return at("address", camera_admin(cli_, client_).choose_gateway(camera));
     }

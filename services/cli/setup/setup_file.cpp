@@ -204,6 +204,7 @@ void write_camera(Camera camera, const Records& records, YAML::Emitter& out) {
   Camera usual = new_camera(camera.name);
   usual.motion = !camera.motion;  // Its default depends on the model, so it is always written.
   if (camera.url == video::kMqttAddress) usual.confirm = 1;
+  if (!camera.webhook.empty()) usual.notifications.picture.clear();  // It is always written too.
   const SettingTexts defaults = texts_of(settings_of(usual));
   out << YAML::Key << camera.name << YAML::Value << YAML::BeginMap;
   for (const Setting& row : settings_of(camera)) {

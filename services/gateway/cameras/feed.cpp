@@ -5,12 +5,15 @@
 #include <cmath>
 
 #include "common/api/admin/recheck_job.hpp"
+#include "common/api/settings/patch.hpp"
 #include "common/base/random.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/image/shrink.hpp"
 #include "common/vision/regions/jpeg_hints.hpp"
+#include "common/vision/video/certificate.hpp"
 #include "common/vision/video/diagnosis.hpp"
+#include "services/gateway/cameras/blanking.hpp"
 #include "services/gateway/cameras/still_reader.hpp"
 
 namespace hyps::gateway {
@@ -38,7 +41,8 @@ video::Source source_of(const Camera& camera) {
           .rotation = camera.rotation,
           .asks_for_mjpeg = camera.asks_for_mjpeg,
           // systemd sets it for the package's unit.
-          .is_sandboxed = environment("RUNTIME_DIRECTORY") == "/run/hyps-gateway"};
+          .is_sandboxed = environment("RUNTIME_DIRECTORY") == "/run/hyps-gateway",
+          .camera = camera.name};
 }
 
 // The other kinds consist of JPEGs or raw frames, so they have nothing to skip.
@@ -89,6 +93,7 @@ Feed::Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> 
       created_at_(steady_now()),
       timeout_(options.camera_timeout_ms + std::llround(1000 / camera_.fps)),
       recheck_prefix_(kRecheckJobs + client::random_name() + "-"),
+      certificate_(camera_.certificate),
       monitor_(camera_, options.id, sensors, client::random_name() + "-"),
       sampler_(camera_, client::random_name() + "-"),
       budget_(random_number()) {
@@ -203,12 +208,13 @@ Json Feed::health() {
 
 void Feed::step(const Monitor::Event& event) {
   Monitor::Effects messages = monitor_.step(event, steady_now());
-  if (auto batch = monitor_.take_history()) recorder_.add(std::move(*batch));
+  if (auto batch = monitor_.take_history()) recorder_.add(std::move(*batch), blanks_of(camera_));
   for (const CameraEvent& post : monitor_.take_posts()) {
     if (webhook_) webhook_->on_event(camera_, post);
   }
   for (bus::Message& message : messages) {
-    if (message.topic.ends_with("picture")) message.payload = fit_for_bridge(message.payload);
+    if (message.topic.ends_with("picture"))
+      message.payload = fit_for_bridge(blanked(message.payload, blanks_of(camera_)));
     // Messages must not pile up during an outage. Rediscover restores the retained ones.
     // Events are few, because tracks can only end until results resume.
     if (client_.is_hub_online() || message.topic.ends_with("/events"))
@@ -276,7 +282,32 @@ void Feed::follow_stills(const std::stop_token& stop) {
   }
 }
 
+Status Feed::pin_certificate(const std::stop_token& stop) {
+  constexpr Milliseconds kHubTimeout{2000};
+  constexpr Milliseconds kReplacementTime{5000};
+  const auto server = video::tls_endpoint(camera_.url);
+  if (!server || !camera_.certificate.empty()) return {};
+  if (certificate_.empty()) {
+    HYPS_TRY(const auto connection, video::connect_tls(*server, stop));
+    certificate_ = connection.pin();
+    runtime::log_info("camera.pinned", {{"camera", camera_.name}, {"certificate", certificate_}});
+  }
+  const Patch patch{
+      kCameraRecords + camera_.name,
+      {{"certificate", certificate_},
+       {Patch::kCondition, {{"revision", camera_.revision}, {"certificate", nullptr}}}}};
+  // If the hub cannot store the pin, this feed still enforces it, and its next run tries again.
+  if (client_.request(protocol::PutRecord{0, "", patch.text()}, kHubTimeout)) {
+    std::unique_lock lock(mutex_);  // The changed record gets a new feed.
+    std::condition_variable_any().wait_for(lock, stop, kReplacementTime, [] { return false; });
+  }
+  return {};
+}
+
 Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
+  const Status pinned = pin_certificate(stop);
+  if (!pinned || stop.stop_requested()) return {.problem = pinned ? "" : pinned.error().message};
+  source.certificate = certificate_;
   std::unique_lock lock(mutex_);
   budget_.start();
   source.max_side = max_side_;
@@ -325,7 +356,8 @@ Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
     }
   }
   if (run.problem.empty()) {
-    const video::Ending ending{decoder.log(), run.frames, decoder.has_failed()};
+    const video::Ending ending{decoder.log(), run.frames, decoder.has_failed(),
+                               decoder.tls_problem()};
     if (auto next = video::next_attempt(source, ending)) {
       source = std::move(*next);
       return {};

@@ -53,6 +53,8 @@ class Feed {
   void end_stored_scene(const std::stop_token& stop);
   void supervise(const std::stop_token& stop);
   void follow_stills(const std::stop_token& stop);
+  // Pins the first certificate of a camera that has none, and stores it in the camera's record.
+  Status pin_certificate(const std::stop_token& stop);
   // Runs ffmpeg once, and adapts `source` for the next run.
   Run decode(video::Source& source, const std::stop_token& stop);
 
@@ -71,7 +73,8 @@ class Feed {
   const Milliseconds created_at_;
   const Milliseconds timeout_;
   const std::string recheck_prefix_;
-  std::mutex mutex_;  // Guards the next nine.
+  std::string certificate_;  // Only the thread uses it.
+  std::mutex mutex_;         // Guards the next nine.
   Monitor monitor_;
   Sampler sampler_;
   DecodeBudget budget_;

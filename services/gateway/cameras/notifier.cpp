@@ -6,6 +6,7 @@
 #include "common/base/text.hpp"
 #include "common/vision/types/codec.hpp"
 #include "common/vision/types/groups.hpp"
+#include "services/gateway/cameras/blanking.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -48,8 +49,10 @@ std::optional<webhook::Message> Notifier::on_event(const Camera& camera, const C
         std::ranges::min_element(announced_, {}, [](const auto& one) { return one.second; }));
   webhook::Message message{camera.display_name, sentence_of(camera, event), event.id,
                            to_json_text(event, kMaxJsonBytes)};
-  if (wanted.picture != "none")
-    message.jpeg = wanted.picture == "small" ? webhook::small_picture(event) : event.jpeg;
+  if (wanted.picture == "none") return message;
+  CameraEvent shown = event;
+  shown.jpeg = blanked(event.jpeg, blanks_of(camera));
+  message.jpeg = wanted.picture == "small" ? webhook::small_picture(shown) : shown.jpeg;
   return message;
 }
 

@@ -15,7 +15,7 @@ constexpr std::size_t kMaxWaitingFrames = 16;
 constexpr std::size_t kMaxPicturesPerBatch = 20;
 
 // Events of the same frame share its bytes, so each frame is shrunk once.
-void make_thumbnails(std::vector<protocol::PutEvents::Event>& events) {
+void make_thumbnails(std::vector<protocol::PutEvents::Event>& events, const Blanks& blanks) {
   constexpr std::int64_t kMaxMemoryBytes = 64 << 20;
   Blob frame;
   Blob thumbnail;
@@ -24,7 +24,7 @@ void make_thumbnails(std::vector<protocol::PutEvents::Event>& events) {
     if (jpeg.text().data() != frame.text().data()) {
       frame = jpeg;
       auto small = image::shrink(frame, kEventPictureSide, kMaxMemoryBytes);
-      thumbnail = small ? Blob::of(std::move(*small)) : Blob();
+      thumbnail = small ? blanked(Blob::of(std::move(*small)), blanks) : Blob();
     }
     jpeg = thumbnail;
   }
@@ -35,14 +35,14 @@ void make_thumbnails(std::vector<protocol::PutEvents::Event>& events) {
 Recorder::Recorder(client::Client& client)
     : client_(client), thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
-void Recorder::add(protocol::PutEvents batch) {
+void Recorder::add(protocol::PutEvents batch, Blanks blanks) {
   const std::lock_guard lock(mutex_);
   std::size_t room = has_pictures_ && added_.size() < kMaxWaitingFrames ? kMaxPicturesPerBatch : 0;
   for (auto& event : batch.events) {
     if (room == 0) event.jpeg = {};
     if (!event.jpeg.empty()) --room;
   }
-  added_.push_back(std::move(batch));
+  added_.push_back({std::move(batch), std::move(blanks)});
   changed_.notify_all();
 }
 
@@ -59,9 +59,9 @@ std::string Recorder::problem() const {
 
 std::string Recorder::scene_of(const std::string& camera, const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
-  const auto latest =
-      std::ranges::find(added_.rbegin(), added_.rend(), camera, &protocol::PutEvents::camera);
-  if (latest != added_.rend()) return latest->scene;
+  const auto latest = std::ranges::find(added_.rbegin(), added_.rend(), camera,
+                                        [](const Added& one) { return one.batch.camera; });
+  if (latest != added_.rend()) return latest->batch.scene;
   if (auto scene = queue_.scene_of(camera)) return std::move(*scene);
   lock.unlock();
   // Results matter more than not repeating an event, so this gives up on a slow hub.
@@ -81,9 +81,9 @@ std::string Recorder::scene_of(const std::string& camera, const std::stop_token&
 void Recorder::enqueue_added(Lock& lock) {
   const bool flushes = std::exchange(is_flush_wanted_, false);
   for (std::size_t count = added_.size(); count > 0; --count) {
-    protocol::PutEvents batch = added_.front();
+    auto [batch, blanks] = added_.front();
     lock.unlock();
-    make_thumbnails(batch.events);
+    make_thumbnails(batch.events, blanks);
     lock.lock();
     queue_.push(std::move(batch), runtime::now().steady);
     added_.pop_front();

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "common/cluster/client/client.hpp"
+#include "services/gateway/cameras/blanking.hpp"
 #include "services/gateway/cameras/event_queue.hpp"
 
 namespace hyps::gateway {
@@ -15,7 +16,7 @@ class Recorder {
   explicit Recorder(client::Client& client);
 
   // The events' images are whole frames, of which this makes thumbnails.
-  void add(protocol::PutEvents batch);
+  void add(protocol::PutEvents batch, Blanks blanks);
   // Sends the delayed events now, because another gateway may need a camera's scene.
   void flush();
   // The camera's latest scene, or "". It waits until the hub is online, or `stop` is requested.
@@ -27,6 +28,10 @@ class Recorder {
 
  private:
   using Lock = std::unique_lock<std::mutex>;
+  struct Added {
+    protocol::PutEvents batch;
+    Blanks blanks;
+  };
 
   void run(const std::stop_token& stop);
   // These two release the lock meanwhile. The second returns false if the hub has stored nothing.
@@ -37,7 +42,7 @@ class Recorder {
   std::atomic<bool> has_pictures_ = false;
   mutable std::mutex mutex_;  // Guards the next four.
   std::condition_variable_any changed_;
-  std::deque<protocol::PutEvents> added_;  // They still have whole frames.
+  std::deque<Added> added_;  // They still have whole frames.
   bool is_flush_wanted_ = false;
   EventQueue queue_;  // Only the thread changes it.
   std::jthread thread_;

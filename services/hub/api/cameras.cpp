@@ -65,6 +65,10 @@ bool is_without_camera(const ClientRecords& records, const JobSummary& job) {
          definition_of(records, job.source).value("model", nlohmann::json()) != job.model.text;
 }
 
+bool has_masks(const ClientRecords& records, const std::string& camera) {
+  return definition_of(records, camera).contains("masks");
+}
+
 bool is_of_mqtt_camera(const ClientRecords& records, const JobSummary& job) {
   if (!job.is_discoverable || !records.all().contains(kCameraRecords + job.source)) return false;
   const nlohmann::json camera = definition_of(records, job.source);

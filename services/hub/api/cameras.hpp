@@ -15,6 +15,8 @@ std::string cameras_text(const Api& api);
 // Whether the job is a recheck, or a frame of a camera that is gone or has another model now.
 bool is_without_camera(const ClientRecords& records, const JobSummary& job);
 
+bool has_masks(const ClientRecords& records, const std::string& camera);
+
 // Whether an operator has made the job's model and source a camera, which is turned on.
 bool is_of_mqtt_camera(const ClientRecords& records, const JobSummary& job);
 

@@ -10,6 +10,7 @@
 #include "common/base/json_text.hpp"
 #include "common/cluster/protocol/file_parts.hpp"
 #include "common/vision/answer/labels.hpp"
+#include "services/hub/api/cameras.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/storage/job_store.hpp"
@@ -175,13 +176,15 @@ void HomeAssistant::queue_picture(Picture picture) {
                       pictures_due_.end());
 }
 
-void HomeAssistant::tell_next_picture() {
+void HomeAssistant::tell_next_picture(const ClientRecords& records) {
   const bool is_time = s_.now.steady - picture_told_ >= kPicturePause;
   if (pictures_due_.empty() || !is_time || io_.is_shrinking()) return;
   picture_told_ = s_.now.steady;
   const Line line = pictures_due_.front().line;
   const JobId job = pictures_due_.front().job;
   pictures_due_.pop_front();
+  // The camera's own device shows the picture, with its masks blanked.
+  if (has_masks(records, line.second)) return publish_picture(line, {});
   if (!s_.finished.has_feature_maps(job)) return;
   read_tensor(s_, io_, job, partition::kImageTensor, [this, line](const Result<Blob>& picture) {
     if (!picture.ok()) return;
@@ -211,13 +214,13 @@ void HomeAssistant::check_watched_labels(const protocol::ModelRecord& model) {
   if (file.bytes <= protocol::kPartBytes) io_.read(file_part_key(file.digest, 0), compare);
 }
 
-void HomeAssistant::tick() {
+void HomeAssistant::tick(const ClientRecords& records) {
   if (!io_.is_connected()) return;
   for (auto& [line, source] : sources_) {
     update(line, source);
     if (const auto* model = s_.models.find(line.first)) check_watched_labels(*model);
   }
-  tell_next_picture();
+  tell_next_picture(records);
 }
 
 std::set<std::string> HomeAssistant::label_warnings() const {

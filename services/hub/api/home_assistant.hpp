@@ -33,7 +33,7 @@ class HomeAssistant {
   // Those of models that are gone, here and there.
   void forget_last_answers();
   // Updates the sensors, checks their labels and publishes a thumbnail.
-  void tick();
+  void tick(const ClientRecords& records);
   // Warnings about watched labels that a model lacks.
   [[nodiscard]] std::set<std::string> label_warnings() const;
   // Counts Home Assistant's birth messages on a custom topic, to which gateways do not subscribe.
@@ -62,7 +62,7 @@ class HomeAssistant {
   void publish(home_assistant::Sensors::Message message);
   void publish_picture(const Line& line, std::string jpeg);
   void queue_picture(Picture picture);
-  void tell_next_picture();
+  void tell_next_picture(const ClientRecords& records);
   void check_watched_labels(const protocol::ModelRecord& model);
 
   const State& s_;

@@ -363,7 +363,7 @@ void Core::tick() {
   s.io.tick();
   path_.publisher.tick();
   path_.outbox.tick();
-  api_.home_assistant.tick();
+  api_.home_assistant.tick(api_.records);
   api_.events.tick();
   expire_files(s);
   scrubber_.tick(s);

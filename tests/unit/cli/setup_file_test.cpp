@@ -47,6 +47,7 @@ std::string random_text_for(const Setting& row, std::mt19937& random) {
   if (row.holds<int>())
     return row.range ? fmt::format("{:.0f}", number(random)) : one_of({"2", "90"});
   if (row.holds<tracking::ShapeTexts>()) return "first=" + one_of({"2", "in,out"});
+  if (row.key == "certificate") return one_of({"trusted", "any", std::string(64, '0')});
   if (row.key == "webhook_zones") return "first";
   std::string text = one_of(kWords);
   if (!row.is_collection()) return text;
@@ -186,6 +187,36 @@ TEST(Patches, KeepWhatTheyDoNotName) {
   EXPECT_EQ(record["from_a_later_release"], 1);
   for (const Json& fps : {Json(), Json("5"), Json(1000)})
     EXPECT_FALSE((Patch{"camera/door", {{"fps", fps}}}).applied_to(dump(record)));
+}
+
+TEST(CameraPatch, KeepsTheFullPictureOnlyOfAnEarlierReleasesWebhook) {
+  Json record = camera_at("/v");
+  ASSERT_FALSE(record.contains("webhook_picture"));
+  const auto picture_after = [&](const SettingTexts& texts) {
+    Camera changed = record.get<Camera>();
+    EXPECT_TRUE(change(changed, texts));
+    const auto stored = patch_for(record.get<Camera>(), changed)->applied_to(dump(record));
+    return parse_json(*stored).get<Camera>().notifications.picture;
+  };
+  EXPECT_EQ(picture_after({{"webhook", {"http://new/"}}}), "none");
+  record["webhook"] = "http://old/";
+  EXPECT_EQ(picture_after({{"fps", {"2"}}}), "full");
+  EXPECT_EQ(picture_after({{"webhook", {"http://new/"}}}), "full");
+  EXPECT_EQ(picture_after({{"webhook_picture", {"none"}}}), "none");
+}
+
+TEST(CameraPatch, AppliesOnlyIfItsConditionHolds) {
+  Camera camera = camera_at("https://cam/");
+  camera.revision = "1";
+  const Patch pin{"camera/door",
+                  {{"certificate", "trusted"},
+                   {Patch::kCondition, {{"revision", "1"}, {"certificate", nullptr}}}}};
+  Camera pinned = camera;
+  pinned.certificate = "trusted";
+  EXPECT_EQ(*pin.applied_to(dump(camera)), dump(pinned));
+  EXPECT_FALSE(pin.applied_to(dump(pinned)));
+  camera.revision = "2";
+  EXPECT_FALSE(pin.applied_to(dump(camera)));
 }
 
 // Deploys with these options, as far as the hub's reply shows it.
