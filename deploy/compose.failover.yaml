@@ -5,6 +5,7 @@
 #   hyps chaos kill leader --project deploy
 #
 # The three gateways share HTTP_PORT, so the range overrides a single port in deploy/.env.
+# The cluster needs no credentials, so its ports are always on 127.0.0.1. For a network, use deploy/cluster.sh.
 
 x-service: &service
   image: ${HYPS_IMAGE:-hyps-failover}
@@ -22,6 +23,7 @@ x-service: &service
 x-broker: &broker
   <<: *service
   command: ["mosquitto", "-c", "/etc/hyps/mosquitto.conf"]
+  environment: {HYPS_LOOPBACK_ONLY: "true"}
   mem_limit: 512m
 
 x-hub: &hub
@@ -68,12 +70,13 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
       args: {DEBIAN: "${DEBIAN:-trixie}", FFMPEG: "${FFMPEG:-no}", ETCD: "yes"}
-    ports: ["${BROKER_BIND:-127.0.0.1}:${C1_PORT:-1883}:1883"]
+    ports: ["127.0.0.1:${C1_PORT:-1883}:1883"]
     volumes: ["c1-broker:/var/lib/hyps/broker"]
   c1-hub:
     <<: *hub
     environment:
       HYPS_BROKER_HOST: c1-mosquitto
+      HYPS_LOOPBACK_ONLY: "true"
       TMPDIR: /var/lib/hyps/hub
       HYPS_CONTROL_NAME: c1
       HYPS_CONTROL_ADDRESS: c1-hub
@@ -84,19 +87,20 @@ services:
   c1-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c1-mosquitto}, depends_on: [c1-mosquitto]}
   c1-gateway:
     <<: *gateway
-    environment: {<<: *brokers, HYPS_ID: c1, HYPS_HTTP_ADDRESS: 0.0.0.0}
-    ports: ["${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"]
+    environment: {<<: *brokers, HYPS_ID: c1, HYPS_HTTP_ADDRESS: 0.0.0.0, HYPS_LOOPBACK_ONLY: "true"}
+    ports: ["127.0.0.1:${HTTP_PORT:-32168-32187}:32168"]
     depends_on: [c1-mosquitto]
 
   c2-mosquitto:
     <<: *broker
     depends_on: [c1-mosquitto]
-    ports: ["${BROKER_BIND:-127.0.0.1}:${C2_PORT:-1884}:1883"]
+    ports: ["127.0.0.1:${C2_PORT:-1884}:1883"]
     volumes: ["c2-broker:/var/lib/hyps/broker"]
   c2-hub:
     <<: *hub
     environment:
       HYPS_BROKER_HOST: c2-mosquitto
+      HYPS_LOOPBACK_ONLY: "true"
       TMPDIR: /var/lib/hyps/hub
       HYPS_CONTROL_NAME: c2
       HYPS_CONTROL_ADDRESS: c2-hub
@@ -107,19 +111,20 @@ services:
   c2-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c2-mosquitto}, depends_on: [c2-mosquitto]}
   c2-gateway:
     <<: *gateway
-    environment: {<<: *brokers, HYPS_ID: c2, HYPS_HTTP_ADDRESS: 0.0.0.0}
-    ports: ["${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"]
+    environment: {<<: *brokers, HYPS_ID: c2, HYPS_HTTP_ADDRESS: 0.0.0.0, HYPS_LOOPBACK_ONLY: "true"}
+    ports: ["127.0.0.1:${HTTP_PORT:-32168-32187}:32168"]
     depends_on: [c2-mosquitto]
 
   c3-mosquitto:
     <<: *broker
     depends_on: [c1-mosquitto]
-    ports: ["${BROKER_BIND:-127.0.0.1}:${C3_PORT:-1885}:1883"]
+    ports: ["127.0.0.1:${C3_PORT:-1885}:1883"]
     volumes: ["c3-broker:/var/lib/hyps/broker"]
   c3-hub:
     <<: *hub
     environment:
       HYPS_BROKER_HOST: c3-mosquitto
+      HYPS_LOOPBACK_ONLY: "true"
       TMPDIR: /var/lib/hyps/hub
       HYPS_CONTROL_NAME: c3
       HYPS_CONTROL_ADDRESS: c3-hub
@@ -130,8 +135,8 @@ services:
   c3-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c3-mosquitto}, depends_on: [c3-mosquitto]}
   c3-gateway:
     <<: *gateway
-    environment: {<<: *brokers, HYPS_ID: c3, HYPS_HTTP_ADDRESS: 0.0.0.0}
-    ports: ["${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"]
+    environment: {<<: *brokers, HYPS_ID: c3, HYPS_HTTP_ADDRESS: 0.0.0.0, HYPS_LOOPBACK_ONLY: "true"}
+    ports: ["127.0.0.1:${HTTP_PORT:-32168-32187}:32168"]
     depends_on: [c3-mosquitto]
 
   worker1: {<<: *worker, environment: {<<: *brokers, HYPS_ID: worker1, HYPS_ZONE: safe}, depends_on: [c1-mosquitto]}

@@ -23,6 +23,7 @@ x-service: &service
     options: {max-size: 10m, max-file: "3"}
 
 x-environment: &environment
+  BROKER_BIND: ${BROKER_BIND:-127.0.0.1}
   HYPS_BROKER: mosquitto:1883
   HYPS_BROKER_HOST: mosquitto
   HYPS_BROKER_USERNAME: ${BROKER_USERNAME:-}
@@ -66,7 +67,7 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
       args: {DEBIAN: "${DEBIAN:-trixie}", FFMPEG: "${FFMPEG:-no}"}
-    command: ["mosquitto", "-c", "${BROKER_SETTINGS:-/etc/hyps/mosquitto.conf}"]
+    command: ["hyps-start", "mosquitto", "-c", "${BROKER_SETTINGS:-/etc/hyps/mosquitto.conf}"]
     environment: *environment
     mem_limit: ${BROKER_MEM_LIMIT:-512m}
     volumes: ["broker:/var/lib/hyps/broker", *avahi]
@@ -79,7 +80,7 @@ services:
 
   hub:
     <<: *service
-    command: ["hyps-hub"]
+    command: ["hyps-start", "hyps-hub"]
     environment:
       <<: *environment
       HYPS_ID: hub
@@ -134,7 +135,7 @@ services:
 
   gateway:
     <<: *service
-    command: ["hyps-gateway"]
+    command: ["hyps-start", "hyps-gateway"]
     environment:
       <<: *environment
       HYPS_ID: gateway

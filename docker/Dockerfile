@@ -25,6 +25,7 @@ COPY deploy/mosquitto.conf /etc/hyps/mosquitto.conf
 COPY docker/mosquitto /usr/local/sbin/
 COPY docker/nsswitch.conf /etc/nsswitch.conf
 COPY docker/health /usr/local/bin/hyps-health
+COPY docker/start /usr/local/bin/hyps-start
 COPY models /usr/local/share/hyps/models
 COPY page/www /usr/local/share/hyps/page
 ENV HYPS_DATA_FOLDER=/var/lib/hyps/hub HYPS_CACHE_DIR=/var/lib/hyps/cache XDG_CACHE_HOME=/var/lib/hyps/cache

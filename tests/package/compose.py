@@ -173,6 +173,7 @@ def main() -> int:
         for entry in ("bin", "engine", "etc", "lib", "tmp", "run"):
             (folder / entry).mkdir()
         shutil.copy(ROOT / "docker/health", folder / "bin/hyps-health")
+        shutil.copy(ROOT / "docker/start", folder / "bin/hyps-start")
         settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
         (folder / "etc/mosquitto.conf").write_text(settings + "user root\n")
         (folder / "etc/hosts").write_text("127.0.0.1 localhost mosquitto\n")
