@@ -94,7 +94,8 @@ class Notifications(unittest.TestCase):
             form = email.message_from_bytes(headers.as_bytes() + body)
             return path, {part.get_param("name", header="Content-Disposition"):
                           part.get_payload(decode=True) for part in form.get_payload()}
-        self.add("shed", "/bot1:a?chat_id=2", "--display-name", "*@all", "--webhook-picture", "full")
+        self.add("shed", "/bot1:a?chat_id=2", "--display-name", "*@all",
+                 "--webhook-picture", "full")
         self.assertEqual(send("--webhook-format", "gotify")[1],
                          {"title": "*@all", "message": "this is a test", "priority": 5})
         path, form = send("--webhook-format", "discord")

@@ -1,4 +1,4 @@
-"""Who can read the services' folders, which servers get a camera's password, and what masks hide."""
+"""Who can read the services' folders, who gets a camera's password, and what masks hide."""
 import base64
 import contextlib
 import hashlib
@@ -50,7 +50,7 @@ class Folders(unittest.TestCase):
 
 
 class Tls:
-    """Mixed into a handler, it shows the server's present certificate and notes who got a request."""
+    """A handler with this shows the server's present certificate, and notes who got a request."""
 
     def setup(self):
         self.identity = self.server.identity
