@@ -6,6 +6,7 @@
 #include "common/api/admin/records.hpp"
 #include "common/api/replies/codec.hpp"
 #include "common/base/child_process.hpp"
+#include "common/base/text.hpp"
 #include "common/vision/video/address.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/passwords.hpp"
@@ -22,6 +23,7 @@ struct Access {
   AccessRequest request;
   ClientPassword client;
   bool has_tls;
+  bool follows_leader;
   std::string model = "shapes";
   std::string link = {};
   std::string problem = {};  // Why the hub could not be asked.
@@ -29,7 +31,9 @@ struct Access {
   [[nodiscard]] bool is_anonymous() const { return request.name == certs::kAnonymous; }
   [[nodiscard]] bool has_key() const { return !is_anonymous() && client.role != "guest"; }
   [[nodiscard]] std::string site() const {
-    return fmt::format("http{}://{}:{}", has_tls ? "s" : "", request.host, request.http_port);
+    const bool is_ipv6 = request.host.find(':') != std::string::npos;
+    return fmt::format("http{}://{}:{}", has_tls ? "s" : "",
+                       is_ipv6 ? "[" + request.host + "]" : request.host, request.http_port);
   }
 };
 
@@ -46,12 +50,30 @@ Status store_keys(Client& hub, const ClientPasswords& passwords) {
   return {};
 }
 
+// An installation notes an address here that this machine cannot find, such as a floating one.
+std::string noted_host(const std::string& folder) {
+  const auto text = read_text_file(folder + "/hyps-access/host", 256);
+  return text ? text->substr(0, text->find('\n')) : "";
+}
+
+// Only the leading control node serves clients. The result is empty for a single hub.
+Result<std::string> host_of_leader(Client& hub) {
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(hub, {}, kHubTimeout));
+  const reply::Control control = status.control.value_or(reply::Control());
+  const auto leader = std::ranges::find(control.nodes, control.leader, &reply::ControlNode::name);
+  return leader == control.nodes.end() ? std::string() : leader->host;
+}
+
 Status ask_hub(const Cli& cli, const ClientPasswords& passwords, Access& access) {
   HYPS_TRY(const auto hub, connect_client(cli, kHubTimeout));
   HYPS_CHECK(store_keys(*hub, passwords));
   HYPS_TRY(const auto models, reply::list<reply::Model>(*hub, {}, kHubTimeout));
   if (!models.empty() && std::ranges::count(models, access.model, &reply::Model::name) == 0)
     access.model = models.front().name;
+  if (access.follows_leader) {
+    HYPS_TRY(const std::string leader, host_of_leader(*hub));
+    if (!leader.empty()) access.request.host = leader;
+  }
   if (!access.request.wants_link) return {};
   HYPS_TRY(const auto authority, certs::key_digest_in(access.request.folder + "/ca.crt"));
   HYPS_TRY(const std::string token, create_login_link(*hub, authority));
@@ -138,7 +160,10 @@ Result<std::string> access_instructions(const Cli& cli, AccessRequest request) {
         fmt::format("{0} has no password; `hyps access add {0}` creates one", request.name)};
   }
   const bool has_tls = policy.passwords == certs::Passwords::tls;
-  if (request.host.empty()) request.host = environment("HYPS_ACCESS_HOST", advertised_host());
+  if (request.host.empty())
+    request.host = environment("HYPS_ACCESS_HOST", noted_host(request.folder));
+  const bool follows_leader = request.host.empty();
+  if (follows_leader) request.host = advertised_host();
   if (request.port == 0) {
     HYPS_TRY(const int own, broker_port_in(request.folder));
     request.port = port_from("HYPS_ACCESS_PORT", has_tls ? kTlsPasswordPort : own);
@@ -146,7 +171,7 @@ Result<std::string> access_instructions(const Cli& cli, AccessRequest request) {
   if (request.http_port == 0)
     request.http_port = port_from("HYPS_ACCESS_HTTP_PORT", kDefaultHttpPort);
   if (request.authority_file.empty()) request.authority_file = request.folder + "/ca.crt";
-  Access access{request, passwords.at(request.name), has_tls};
+  Access access{request, passwords.at(request.name), has_tls, follows_leader};
   if (const Status asked = ask_hub(cli, passwords, access); !asked)
     access.problem = asked.error().message;
   if (!access.client.models.empty()) access.model = access.client.models.front();

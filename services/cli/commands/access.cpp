@@ -80,7 +80,7 @@ void add_access(Cli& cli) {
   verb.global_options();
   verb.option("--folder", &request.folder, "Folder of the certificate authority").show_default();
   verb.option("--host", &request.host,
-              "Name or address to print [$HYPS_ACCESS_HOST, or this machine's]");
+              "Name or address to print [$HYPS_ACCESS_HOST, or the cluster's]");
   verb.option("--port", &request.port, "MQTT port to print [$HYPS_ACCESS_PORT, or the broker's]")
       .between(1, 65535);
   verb.option("--http-port", &request.http_port,
