@@ -5,16 +5,17 @@
 #   deploy/cluster.sh status HOST...                shows the machines and the cluster
 #   deploy/cluster.sh down [--delete-data] HOST...  stops hyps on these machines
 #
-# A HOST is [USER@]NAME[:PORT]. The first one runs the broker and the hub.
+# A HOST is [USER@]NAME[:PORT]. The first one runs the broker and the hub. The machines get
+# certificates, and `up` prints a password for clients and a link for your browser.
 #
 # Options of `up`. The cluster remembers them, so later runs need only the hosts.
 #   --open HOST               gives this machine no work that shows images or results (repeatable)
 #   --safe HOST               undoes --open
 #   --control-nodes 3         lets the first three machines take over from each other
 #   --floating-address IP     moves this spare address to the leader of those three; `none` removes it
-#   --secure                  requires certificates, and a password for the dashboard
+#   --secure                  puts clients and browsers behind TLS, for a network that may be tapped
+#   --anonymous               lets devices without a password act as a client; --no-anonymous undoes it
 #   --home-assistant          announces the cameras to Home Assistant, and prints what to enter there
-#   --accelerator NAME        gives an accelerator its certificate in a secured cluster (repeatable)
 #   --set SERVICE.KEY=VALUE   changes a setting, such as hub.show_pictures=true; no value resets it
 #   --image NAME|FILE         pulls this image, or copies this archive, instead of building one
 #   --package[=FILE]          installs the Debian package instead of containers
@@ -181,19 +182,19 @@ trap 'exit 143' TERM
 echo '[hyps]' >"$work/inventory"
 
 # The lists hold JSON, with a comma before each item.
-names='' open='' safe='' accelerators='' settings='' variables='' package=''
+names='' open='' safe='' settings='' variables='' package=''
 unset source # Empty means --build, and unset leaves the choice to the cluster's record.
 while [ $# -gt 0 ]; do
   word=$1
   shift
   case $word in
-    --open=* | --safe=* | --control-nodes=* | --floating-address=* | --set=* | --image=* | --accelerator=*)
+    --open=* | --safe=* | --control-nodes=* | --floating-address=* | --set=* | --image=*)
       set -- "${word#*=}" "$@"
       word=${word%%=*}
       ;;
   esac
   case $word in
-    --open | --safe | --control-nodes | --floating-address | --set | --image | --accelerator)
+    --open | --safe | --control-nodes | --floating-address | --set | --image)
       [ -n "${1:-}" ] || fail "$word needs a value"
       value=$1
       shift
@@ -210,8 +211,9 @@ while [ $# -gt 0 ]; do
       variables="$variables,\"hyps_floating_address\": $(quoted "$value")"
       ;;
     up:--secure) variables="$variables,\"hyps_secure\": true" ;;
+    up:--anonymous) variables="$variables,\"hyps_anonymous\": true" ;;
+    up:--no-anonymous) variables="$variables,\"hyps_anonymous\": false" ;;
     up:--home-assistant) settings="$settings,\"hub.home_assistant\": \"homeassistant\"" ;;
-    up:--accelerator) accelerators="$accelerators,$(quoted "$value")" ;;
     up:--set)
       [ "${value#*=}" != "$value" ] || fail "write --set SERVICE.KEY=VALUE"
       settings="$settings,$(quoted "${value%%=*}"): $(quoted "${value#*=}")"
@@ -234,7 +236,6 @@ while [ $# -gt 0 ]; do
   esac
 done
 [ -n "$names" ] || fail "name the machines, for example: deploy/cluster.sh $action pi1 pi2 pi3"
-[ -z "$accelerators" ] || variables="$variables,\"hyps_accelerators\": [${accelerators#,}]"
 [ -z "$package" ] || variables="$variables,\"hyps_package\": $package"
 [ -z "${source+given}" ] || variables="$variables,\"hyps_source\": $(quoted "$source")"
 printf '{"hyps_open": [%s], "hyps_safe": [%s], "hyps_settings": {%s}, "hyps_output": %s%s}\n' \
@@ -277,7 +278,7 @@ play "$action" "$@" || code=1
 if [ -e "$work/report" ]; then
   cat "$work/report"
   if grep -q mosquitto_pub "$work/report" && ! has mosquitto_pub; then
-    say "for these two commands, $(how_to_install mosquitto-clients mosquitto mosquitto)"
+    say "for the MQTT commands, $(how_to_install mosquitto-clients mosquitto mosquitto)"
   fi
 fi
 exit $code

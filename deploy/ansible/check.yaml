@@ -13,7 +13,6 @@
           'floating_address': hyps_floating_address | default(none),
           'open': hyps_open | default([]),
           'safe': hyps_safe | default([]),
-          'accelerators': hyps_accelerators | default([]),
           'settings': hyps_settings | default({})} }}
   tasks:
     - name: Probe the machines

@@ -51,9 +51,15 @@
           changed_when: true
           when: probe.record.package
 
+        - name: Delete the SSH user's certificate
+          ansible.builtin.shell: rm -f ~/.hyps/certs/operator.crt ~/.hyps/certs/operator.key
+          become: false
+          changed_when: true
+          when: deletes and probe.record.package
+
         - name: Delete the settings and the certificates
           ansible.builtin.file:
             path: "{{ item }}"
             state: absent
-          loop: "{{ ['/etc/hyps/certs'] * probe.record.secure + ['/opt/hyps'] }}"
+          loop: [/etc/hyps/certs, /opt/hyps]
           when: deletes

@@ -48,4 +48,4 @@
     - name: Fail if something does not run
       ansible.builtin.fail:
         msg: "{{ summary if not is_healthy else 'The cluster does not respond.' }}"
-      when: not is_healthy or 'Dashboard' not in report
+      when: not is_healthy or 'Clients connect' not in report

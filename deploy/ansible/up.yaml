@@ -49,20 +49,6 @@
       ansible.builtin.include_tasks: tasks/prepare_package.yaml
       when: machine.package
 
-- name: Upgrade all machines together
-  hosts: hyps
-  gather_facts: false
-  become: true
-  any_errors_fatal: true
-  tasks:
-    - name: Replace the containers
-      ansible.builtin.include_tasks: tasks/upgrade_containers.yaml
-      when: is_outdated and not machine.package
-
-    - name: Replace the package
-      ansible.builtin.include_tasks: tasks/upgrade_package.yaml
-      when: is_outdated and machine.package
-
 - name: Dissolve open control nodes, so that they can join again with certificates
   hosts: hyps
   gather_facts: false
@@ -72,6 +58,25 @@
     - name: Move all data to the first machine
       ansible.builtin.include_tasks: tasks/dissolve.yaml
       when: machine.has_open_secrets
+
+- name: Upgrade all machines together
+  hosts: hyps
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  tasks:
+    # The package's programs are not installed yet, so apply_package.yaml does this.
+    - name: Update the authority
+      ansible.builtin.include_tasks: tasks/authority.yaml
+      when: machine.first and not machine.package
+
+    - name: Replace the containers
+      ansible.builtin.include_tasks: tasks/upgrade_containers.yaml
+      when: is_outdated and not machine.package
+
+    - name: Replace the package
+      ansible.builtin.include_tasks: tasks/upgrade_package.yaml
+      when: is_outdated and machine.package
 
 - name: Apply the changes to one machine at a time
   hosts: hyps
@@ -101,7 +106,7 @@
     - name: Wait for the floating address
       ansible.builtin.wait_for:
         host: "{{ machine.floating_address }}"
-        port: "{{ 8883 if machine.secure else machine.port }}"
+        port: 8883
         timeout: 60
         msg: >-
           No broker responds at {{ machine.floating_address }}. For the reason, run
@@ -122,10 +127,16 @@
       when: (deployed.stdout | from_json).models | length == 0
 
     - name: Give the operator access
-      ansible.builtin.include_tasks: tasks/operator.yaml
-      when: machine.secure
+      vars:
+        keys: "{{ lookup('env', 'HOME') }}/.hyps/clusters/{{ machine.cluster }}"
+      ansible.builtin.import_tasks: tasks/operator.yaml
 
     - name: Report
       vars:
         reporter: "{{ inventory_hostname }}"
       ansible.builtin.import_tasks: tasks/report.yaml
+
+    - name: Note that the credentials are reported
+      ansible.builtin.file:
+        path: /opt/hyps/unreported
+        state: absent

@@ -2,57 +2,54 @@
 # Runs on the first machine. It creates the authority and the certificates that are missing, and
 # prints a line for each change.
 #
-#   WORKERS, GATEWAYS   the names that need a certificate
-#   ACCELERATORS, HOME_ASSISTANT   further names, whose certificates stay revoked once they are
-#   OPEN                the gateways of open machines, which must not have one
-#   HOSTS               the names and addresses of the control nodes
+#   IMAGE          the image that has the programs, or nothing for the package
+#   OPTIONS        further options of `hyps certs init`
+#   HOSTS          the names and addresses of the control nodes
+#   SAFE, OPEN     the machines in each zone
+#   ACCELERATORS   those that an earlier release gave a certificate, which they no longer need
 set -euo pipefail
 cd /
 certs=/etc/hyps/certs
-names=()
-for host in $HOSTS; do names+=(--host "$host"); done
-is_package() { [[ -x /usr/bin/hyps && ! -e /usr/local/bin/hyps ]]; }
+read -ra options <<<"$OPTIONS"
+for host in $HOSTS; do options+=(--host "$host"); done
+hyps=(hyps)
+if [[ $IMAGE ]]; then
+  mkdir -p $certs
+  hyps=(docker run --rm --network host --log-driver none --user 0:0 --volume "$certs:$certs" "$IMAGE" hyps)
+  options+=(--broker-settings /etc/hyps/mosquitto.conf)
+fi
+
 # The script itself is on standard input.
-certs() { hyps certs "$@" </dev/null; }
-# A machine must not receive the key of a person who has the same name.
-provide() { # NAME ROLE [THE ROLE TO ASSUME IF IT IS REVOKED]
-  [[ -e $certs/$1 ]] || certs issue "$1" --as "$2"
+certs() { "${hyps[@]}" certs "$@" </dev/null; }
+role_of() { # NAME; prints nothing without a valid certificate
   python3 -c 'import json, sys
-path, name, role, revoked = sys.argv[1:]
-if json.load(open(path))["identities"].get(name, {}).get("kind", revoked) != role:
-    sys.exit(f"The certificate {name} is revoked or is not for a {role}. Rename that machine.")
-' $certs/identities.json "$1" "$2" "${3:-}"
+print(json.load(open(sys.argv[1]))["identities"].get(sys.argv[2], {}).get("kind", ""))
+' $certs/identities.json "$1"
+}
+# A machine must not receive the key of a person who has the same name.
+provide() { # NAME ROLE
+  [[ -e $certs/$1 ]] || certs issue "$1" --as "$2"
+  [[ $(role_of "$1") != "$2" ]] || return 0
+  echo "The certificate $1 is revoked or does not have the role $2. Rename that machine." >&2
+  exit 1
+}
+withdraw() { # NAME ROLE
+  [[ $(role_of "$1") == "$2" ]] || return 0
+  rm -rf "${certs:?}/$1"
+  certs revoke "$1"
 }
 
-if [[ ! -e $certs/ca.crt ]]; then
-  if is_package; then
-    certs init "${names[@]}"
-  else
-    mkdir -p $certs
-    certs init --broker-settings /etc/hyps/mosquitto.conf "${names[@]}"
-    # Browsers reach the dashboard through the gateway's HTTPS, so that passwords stay encrypted.
-    sed -i 's/^listener 8080 .*/listener 8080 127.0.0.1/' $certs/mosquitto.conf
-  fi
-fi
-certs upgrade | sed -n '/is upgraded/p'
-for host in $HOSTS; do
-  grep -qF "\"$host\"" $certs/identities.json || certs issue broker "${names[@]}"
+policy=$(cat $certs/hyps-access/policy 2>/dev/null || true)
+certs init "${options[@]}"
+[[ $(<$certs/hyps-access/policy) == "$policy" ]] || echo 'The access policy has changed.'
+for name in $ACCELERATORS; do withdraw "$name" worker; done
+for name in $SAFE; do
+  withdraw "$name" open-worker
+  provide "$name" worker
+  provide "$name-gateway" gateway
 done
-for name in $WORKERS; do provide "$name" worker; done
-for name in $GATEWAYS; do provide "$name" gateway; done
-for name in $ACCELERATORS; do provide "$name" worker worker; done
-for name in $HOME_ASSISTANT; do provide "$name" home-assistant home-assistant; done
 for name in $OPEN; do
-  [[ -e $certs/$name ]] || continue
-  ! grep -qF "\"$name\"" $certs/identities.json || certs revoke "$name"
-  rm -r "${certs:?}/$name"
+  withdraw "$name-gateway" gateway
+  withdraw "$name" worker
+  provide "$name" open-worker
 done
-
-if [[ ! -e $certs/guest ]]; then
-  (umask 077 && head -c 12 /dev/urandom | basenc --base64url >$certs/guest-password)
-  set -- mosquitto_passwd -b $certs/passwords guest "$(<$certs/guest-password)"
-  # shellcheck disable=SC1091
-  is_package || set -- docker run --rm --network none --user 0 --volume $certs:$certs "$(. /opt/hyps/.env && echo "$IMAGE")" "$@"
-  "$@" </dev/null
-  certs issue guest --as guest
-fi

@@ -29,6 +29,24 @@ def compose_command() -> str:
                  if output_of(f"{command} version --short")), "")
 
 
+def authority() -> str:
+    """What kind of cluster this machine's authority serves. It is empty if there is none."""
+    if not os.path.exists("/etc/hyps/certs/identities.json"):
+        return ""
+    policy = text_of("/etc/hyps/certs/hyps-access/policy").splitlines()
+    if policy:
+        return "closed" if json.loads(policy[1])["passwords"] == "plain" else "secure"
+    return "secure" if os.path.isfile("/etc/hyps/certs/acl") else "closed"
+
+
+def images() -> list[str]:
+    """The image in the settings, and those of the containers."""
+    return re.findall(r"(?m)^IMAGE=(.*)", text_of("/opt/hyps/.env")) + output_of(
+        "docker ps --all --filter label=com.docker.compose.project=hyps "
+        "--filter 'name=^hyps-(broker|hub|manager|voter|gateway|worker)$' --quiet | "
+        "xargs --no-run-if-empty docker inspect --format {{.Config.Image}}").split()
+
+
 def main() -> None:
     system = dict(line.replace('"', "").split("=", 1)
                   for line in text_of("/etc/os-release").splitlines() if "=" in line)
@@ -52,10 +70,10 @@ def main() -> None:
         "has_kernel_options": os.path.exists("/boot/firmware/cmdline.txt")
         and "cgroup_enable=memory" not in text_of("/proc/cmdline"),
         "has_docker": shutil.which("dockerd") is not None,
-        "has_authority": os.path.exists("/etc/hyps/certs/ca.crt"),
+        "authority": authority(),
         "runs_package": os.path.exists("/etc/hyps/broker"),
         "runs_hub": output_of("systemctl is-active hyps-hub") == "active",
-        "image": "".join(re.findall(r"(?m)^IMAGE=(.*)", text_of("/opt/hyps/.env"))),
+        "images": images(),
         "package_digest": "".join(file.name.removeprefix("installed-")
                                   for file in Path("/opt/hyps").glob("installed-*")),
         "compose": compose_command(),

@@ -1,7 +1,8 @@
 """Decides what each machine runs, from the options and from what the machines report.
 
 The functions are pure. A machine's record holds the options of the last run, so an option that is
-left out keeps its value.
+left out keeps its value. Releases before 0.8.0 wrote no `closed`, and had certificates only if
+`secure` is true.
 """
 import re
 from ipaddress import IPv4Address, IPv4Network
@@ -36,12 +37,17 @@ def worker_name(hostname: str) -> str:
     return f"pi-{hostname}" if is_reserved else hostname
 
 
-def cluster_options(given: Json, records: list[Json]) -> Json:
+def is_closed(record: Json) -> bool:
+    return bool(record.get("closed") or record.get("secure"))
+
+
+def cluster_options(given: Json, records: list[Json], authority: str) -> Json:
     """The first machine is changed first, so the first control node's record is the latest."""
     last: Json = next((record for record in records if record["control"]), {})
     defaults = {
         "control_nodes": max((record["control_nodes"] for record in records), default=1),
-        "secure": any(record["secure"] or "securing" in record for record in records),
+        "secure": authority == "secure" or any(record["secure"] or "securing" in record
+                                               for record in records),
         "package": last.get("package", False),
         "source": last.get("source", ""),
         "floating_address": last.get("floating_address", ""),
@@ -53,8 +59,6 @@ def cluster_options(given: Json, records: list[Json]) -> Json:
     open_hosts = {*last.get("open", []), *given.get("open", [])} - {*given.get("safe", [])}
     return options | {"control_nodes": {"1": 1, "3": 3}.get(str(options["control_nodes"]), 0),
                       "open": sorted(open_hosts),
-                      "accelerators": sorted({*last.get("accelerators", []),
-                                              *given.get("accelerators", [])}),
                       "settings": last.get("settings", {}) | settings}
 
 
@@ -77,12 +81,9 @@ def option_problems(given: Json, options: Json, hosts: list[str]) -> list[str]:
         if not re.fullmatch(rf"({'|'.join(SERVICES)})\.[a-z_]+", key):
             problems.append(f"The setting '{key}' is not SERVICE.KEY. The services are "
                             f"{', '.join(SERVICES)}.")
-    for name in options["accelerators"]:
-        if not re.fullmatch(VALID_HOSTNAME, name) or worker_name(name) != name:
-            problems.append(f"An accelerator cannot be called {name!r}. Choose another name.")
     has_zmq = options["settings"].get("gateway.zmq_port", "") not in ("", "0")
-    if options["secure"] and has_zmq and not options["settings"].get("gateway.zmq_allow"):
-        problems.append("A secured cluster admits Frigate only by its address. Add "
+    if has_zmq and not options["settings"].get("gateway.zmq_allow"):
+        problems.append("The cluster admits Frigate only by its address. Add "
                         "--set gateway.zmq_allow=ADDRESS.")
     return problems
 
@@ -132,19 +133,24 @@ def system_problems(machine: Json, probe: Json) -> list[str]:
         problems.append("has no known IPv4 address. Connect to it by IPv4, or set hyps_address")
     if probe["runs_package"] and not machine["package"] and not probe["record"]:
         problems.append("runs the hyps package. Use --package, or run `sudo hyps leave` there")
-    is_serving = probe["record"].get("control") or (machine["package"] and probe["runs_package"])
-    if machine["control"] and not is_serving:
-        ports = [machine["port"], 8080, 9184, 32168] + [8883] * machine["secure"]
-        ports += [2390, 2391, 2392] * (machine["control_nodes"] == 3)
-        problems += [f"has another program on port {port}. Stop it; `sudo ss -ltnp` names it"
-                     for port in ports if port in probe["ports"]]
-    return problems
+    return problems + [f"has another program on port {port}. Stop it; `sudo ss -ltnp` names it"
+                       for port in new_ports(machine, probe) if port in probe["ports"]]
 
 
-def has_open_secrets(options: Json, record: Json) -> bool:
-    """Control nodes that have joined over an open broker must join again to be secure."""
-    return bool(options["secure"] and record.get("control") and record["control_nodes"] == 3
-                and not record["secure"])
+def new_ports(machine: Json, probe: Json) -> list[int]:
+    """The ports that the machine needs, and that hyps cannot be using already."""
+    if not machine["control"]:
+        return []
+    if probe["record"].get("control") or (machine["package"] and probe["runs_package"]):
+        is_open = not probe["authority"] and machine["first"]
+        return [8883] * is_open + [8884] * (is_open and machine["secure"])
+    return ([machine["port"], 8080, 8883, 9184, 32168] + [8884] * machine["secure"]
+            + [2390, 2391, 2392] * (machine["control_nodes"] == 3))
+
+
+def has_open_secrets(record: Json) -> bool:
+    """Control nodes that have joined over an open broker must join again."""
+    return bool(record.get("control") and record["control_nodes"] == 3 and not is_closed(record))
 
 
 def change_problems(host: str, machine: Json, record: Json) -> list[str]:
@@ -163,12 +169,12 @@ def change_problems(host: str, machine: Json, record: Json) -> list[str]:
          "is one of three control nodes. List those first, and keep --control-nodes 3"),
         (not record["control"] and machine["first"],
          f"is a worker of {record['brokers'][0]}. List that cluster's first machine first"),
-        (record["secure"] and not machine["secure"], "is secured, and cannot be opened again"),
-        ("securing" in record and not (machine["first"] and machine["secure"]),
-         "is being secured, and may have the only copy of the data. List it first"),
+        (record["secure"] and not machine["secure"], "is secure, and cannot do without TLS again"),
+        (("closing" in record or "securing" in record) and not machine["first"],
+         "is being closed, and may have the only copy of the data. List it first"),
         (was_replicated and record["address"] != machine["address"],
          f"is a control node whose address was {record['address']}. Restore that address"
-         + ("" if machine["secure"] and machine["first"]  # It has the only authority.
+         + ("" if machine["first"]  # It has the only authority.
             else f", or let it join again after {reset}")),
     ]
     return [text for applies, text in rules if applies]
@@ -207,12 +213,10 @@ def memory_limits_mb(machine: Json, memory_mb: int) -> dict[str, int]:
 
 
 def certificates_of(machine: Json) -> list[str]:
-    """The parts of the authority's folder that a machine receives."""
+    """The parts of the authority's folder whose change restarts the machine's services."""
     names = [machine["name"]] + [machine["name"] + "-gateway"] * (machine["zone"] == "safe")
-    names += machine["accelerators"] * (machine["zone"] == "safe")
     if machine["control"]:
-        names += ["broker", "hub", "manager", "voter", "operator"]
-        names += ["ca.crt", "revoked.crl", "acl", "passwords"]
+        names += ["broker", "hub", "manager", "voter", "operator", "ca.crt"]
         names += ["mosquitto.conf"] * (not machine["package"])
     return names
 
@@ -226,9 +230,10 @@ def describe(host: str, given: Json, options: Json, probes: dict[str, Json]) -> 
     # Only a new cluster's first machine starts without joining the others.
     is_replacement = not record and any(probes[other]["record"].get("control") for other in control)
     joins = record["joins"] if record.get("control") else host != control[0] or is_replacement
-    if has_open_secrets(options, record):
+    if has_open_secrets(record):
         joins = host != control[0]
     machine = options | {
+        "closed": True,
         "cluster": worker_name(probes[control[0]]["hostname"]),
         "name": worker_name(probe["hostname"]),
         "address": probe["address"],
@@ -255,8 +260,9 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
     probes = dict(probed)
     failed = [f"{host} {probe['error']}" for host, probe in probes.items() if "error" in probe]
     records = [probe["record"] for probe in probes.values() if probe.get("record")]
-    options = cluster_options(given, records)
     hosts = list(probes)
+    first = probes[hosts[0]]
+    options = cluster_options(given, records, first.get("authority", ""))
     problems = (failed or option_problems(given, options, hosts)
                 or floating_address_problems(options, probes))
     if problems:
@@ -264,7 +270,7 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
     machines = {host: describe(host, given, options, probes) for host in hosts}
     control = hosts[:options["control_nodes"]]
     serving = [host for host in control if probes[host]["record"].get("control")]
-    to_secure = [host for host in control if has_open_secrets(options, probes[host]["record"])]
+    to_close = [host for host in control if has_open_secrets(probes[host]["record"])]
     owners: dict[str, str] = {}
     for host, machine in machines.items():
         found = system_problems(machine, probes[host])
@@ -275,20 +281,21 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
         if not serving and cluster != machine["cluster"] and not machine["first"]:
             found.append(f"belongs to the cluster of {cluster}. List that machine first, or run "
                          f"`deploy/cluster.sh down --delete-data {host}` to start a new cluster")
-        if to_secure and machine["control"] and host not in serving:
-            found.append("is not a control node yet. Let it join without --secure, and then secure "
-                         "the cluster")
-        if machine["name"] in options["accelerators"]:
-            found.append("has the name of an accelerator. Choose another name for that")
+        if to_close and machine["control"] and host not in serving:
+            found.append("is not a control node yet, and the upgrade needs all three. Let it join "
+                         "with the deploy/cluster.sh of the cluster's release first")
         owner = owners.setdefault(machine["name"], host)
         if owner != host:
             found.append(f"has the same host name as {owner}: {probes[host]['hostname']}. "
                          "Rename it with `sudo raspi-config`")
         problems += [f"{host} {text}." for text in found]
-    first = probes[hosts[0]]
-    if any(record["secure"] for record in records) and not first["has_authority"]:
-        problems.append(f"{hosts[0]} does not have the cluster's certificate authority. "
-                        "Restore /etc/hyps/certs there, or list the machine that has it first.")
+    closed = next(filter(is_closed, records), None)
+    if closed and not first["authority"]:
+        problems.append(
+            f"{hosts[0]} does not have the cluster's certificate authority. List the machine that "
+            "has it first, or restore the copy from the last `up`: "
+            f"scp ~/.hyps/clusters/{closed['cluster']}/authority.tar {hosts[0]}: && ssh -t "
+            f"{hosts[0]} 'sudo tar -C /etc -xf authority.tar && rm authority.tar'")
     if problems:
         return {"problems": problems}
 
@@ -304,12 +311,13 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
             "missing_packages": missing_packages(machine, probes[host]),
             "limits_mb": memory_limits_mb(machine, probes[host]["memory_mb"]),
             "certificates": certificates_of(machine),
-            "has_open_secrets": host in to_secure,
-            "home_assistant": bool(options["settings"].get("hub.home_assistant"))
-            and "home-assistant" not in [*owners, *options["accelerators"]],
+            "was_open": bool(probes[host]["record"]) and not is_closed(probes[host]["record"]),
+            "has_open_secrets": host in to_close,
+            "dissolves": hosts[0] in to_close and host in to_close
+            and first["record"].get("closing") != "dissolved",
             # The cluster cannot be redundant while a later control node has yet to join.
             "waits_for_redundancy": len(control) == 3 and machine["control"] and all(
-                later in serving and later not in to_secure
+                later in serving and later not in to_close
                 for later in control[control.index(host) + 1:]),
         } for host, machine in machines.items()},
     }

@@ -14,39 +14,31 @@
     otherwise: member
   when: machine.joins and probe.record.control | default(false) and not machine.has_open_secrets
 
-- name: Distribute the certificates
-  ansible.builtin.include_tasks: certificates.yaml
-  when: machine.secure
+- name: Update the authority
+  ansible.builtin.include_tasks: authority.yaml
+  when: machine.first
 
-- name: Install the accelerators' certificates
-  ansible.builtin.shell:
-    chdir: /opt/hyps/certs
-    cmd: |
-      set -e
-      ! diff --recursive {{ item }} /etc/hyps/certs/{{ item }} >/dev/null 2>&1 || exit 0
-      install --verbose -D --group=hyps --mode=640 --target-directory=/etc/hyps/certs/{{ item }} {{ item }}/*
-  register: installed
-  changed_when: installed.stdout != ''
-  loop: "{{ machine.accelerators }}"
-  when: machine.secure and machine.zone == 'safe' and not machine.first
+- name: Distribute the certificates
+  ansible.builtin.import_tasks: certificates.yaml
 
 - name: Start the cluster, or join it
   vars:
     identity: /opt/hyps/certs/{{ machine.name }}
     is_safe: "{{ machine.zone == 'safe' }}"
-  ansible.builtin.command: >-
+  # The machines get their certificates over SSH, so the token for joining is revoked.
+  ansible.builtin.shell: >-
     {% if machine.control and not machine.joins %}
-    hyps init --name {{ machine.name }} {{ '--secure' if machine.secure else '' }}
+    hyps init --name {{ machine.name }} {{ '--secure' if machine.secure else '' }} >/dev/null && hyps token revoke all
     {% else %}
     hyps join {{ machine.peers[0] }} --name {{ machine.name }}
     {{ '--control' if machine.control else '--safe' if is_safe else '' }}
-    {{ '--identity ' ~ identity if machine.secure else '' }}
-    {{ '--gateway-identity ' ~ identity ~ '-gateway' if machine.secure and is_safe else '' }}
+    --identity {{ identity }}
+    {{ '--gateway-identity ' ~ identity ~ '-gateway' if is_safe else '' }}
     {% endif %}
   changed_when: true
   when: >-
     not probe.runs_package or
-    probe.record != machine.record | combine({'certificates': certificates_digest | default('')})
+    probe.record != machine.record | combine({'certificates': certificates_digest})
 
 - name: Write the settings
   vars:
@@ -64,9 +56,7 @@
 - name: Restart the services # noqa: no-handler command-instead-of-module
   ansible.builtin.command: systemctl try-restart hyps-*.service
   changed_when: true
-  when: >-
-    written is changed or
-    certificates_digest | default('') != probe.record.certificates | default(certificates_digest) | default('')
+  when: written is changed or certificates_digest != probe.record.certificates | default(certificates_digest, true)
 
 - name: Record the machine's role
   ansible.builtin.import_tasks: record.yaml

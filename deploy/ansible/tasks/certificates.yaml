@@ -1,21 +1,4 @@
 # Copies this machine's certificates from the first machine to /opt/hyps/certs, and sets `certificates_digest`.
-- name: Issue the certificates
-  vars:
-    members: "{{ plan.machines.values() | list }}"
-  ansible.builtin.command:
-    cmd: bash -s
-    stdin: "{{ lookup('file', 'issue.sh') }}"
-  environment:
-    WORKERS: "{{ members | map(attribute='name') | join(' ') }}"
-    GATEWAYS: "{{ members | selectattr('zone', 'eq', 'safe') | map(attribute='gateway') | join(' ') }}"
-    OPEN: "{{ members | selectattr('zone', 'eq', 'open') | map(attribute='gateway') | join(' ') }}"
-    ACCELERATORS: "{{ machine.accelerators | join(' ') }}"
-    HOME_ASSISTANT: "{{ 'home-assistant' if machine.home_assistant else '' }}"
-    HOSTS: "{{ (machine.brokers + groups.hyps[: machine.control_nodes] + [machine.floating_address]) | join(' ') }}"
-  register: issued
-  changed_when: issued.stdout != ''
-  when: machine.first
-
 - name: Pack the certificates
   ansible.builtin.shell:
     executable: /bin/bash
@@ -32,7 +15,7 @@
   ansible.builtin.set_fact:
     certificates_digest: "{{ (packed.stdout | hash('sha256'))[:16] }}"
 
-# The containers' user has the UID 10001.
+# The containers' user has the UID 10001. As with the package, a safe worker's hyps command acts as its gateway's operator.
 - name: Unpack the certificates
   ansible.builtin.shell:
     executable: /bin/bash
@@ -45,8 +28,40 @@
       base64 --decode | tar --extract --touch
       {% if not machine.package %}
       chown --recursive 10001 -- *
+      {% if machine.zone == 'safe' and not machine.control %}
+      mkdir --mode=700 operator
+      cp {{ machine.gateway }}/ca.crt operator
+      for part in crt key; do cp {{ machine.gateway }}/{{ machine.gateway }}-operator.$part operator/operator.$part; done
+      {% endif %}
       [ ! -e operator ] || chown --recursive {{ probe.user | quote }} operator
       {% endif %}
   changed_when: true
   no_log: true
   when: certificates_digest != probe.record.certificates | default('')
+
+# The policy changes with every password, so it is not part of the digest. A running broker follows it.
+- name: Give a further control node the access policy
+  when: machine.control and not machine.first
+  vars:
+    # `hyps join` expects it beside the certificates, and the containers' mount must outlast those.
+    policy_folder: /opt/hyps/{{ 'certs/' if machine.package else '' }}hyps-access
+  block:
+    - name: Read the policy
+      ansible.builtin.slurp:
+        src: /etc/hyps/certs/hyps-access/policy
+      delegate_to: "{{ groups.hyps[0] }}"
+      register: policy
+      no_log: true
+
+    - name: Create the policy's folder
+      ansible.builtin.file:
+        path: "{{ policy_folder }}"
+        state: directory
+        mode: "755"
+
+    - name: Write the policy
+      ansible.builtin.copy:
+        dest: "{{ policy_folder }}/policy"
+        content: "{{ policy.content | b64decode }}"
+        mode: "644"
+      no_log: true

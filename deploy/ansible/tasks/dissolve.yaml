@@ -1,6 +1,7 @@
 # Turns three open control nodes into a single hub on the first machine. A run that fails can be repeated.
+# It precedes the upgrade, because the new programs serve an open cluster only on loopback.
 - name: Make the first machine the only hub
-  when: machine.first
+  when: machine.first and machine.dissolves
   environment:
     HYPS_BROKER: 127.0.0.1:{{ machine.port }}
   block:
@@ -9,12 +10,12 @@
         cmd: python3 - {{ machine.name }} redundant
         stdin: "{{ lookup('file', 'wait.py') }}"
       changed_when: false
-      when: probe.record.securing is not defined
+      when: probe.record.closing is not defined and probe.record.securing is not defined
 
     - name: Record that this machine gets the data
       ansible.builtin.copy:
         dest: /opt/hyps/machine.json
-        content: "{{ probe.record | combine({'securing': true}) | to_nice_json }}\n"
+        content: "{{ probe.record | combine({'closing': 'begun'}) | to_nice_json }}\n"
         mode: "600"
 
     - name: Dissolve the package's control nodes
@@ -46,10 +47,16 @@
       ansible.builtin.command:
         cmd: python3 - {{ machine.name }} single
         stdin: "{{ lookup('file', 'wait.py') }}"
-      # A run that failed later may have secured the package's broker already.
+      # An earlier release's run that failed later may have secured the broker already.
       environment:
-        HYPS_BROKER: "{{ '' if machine.package else '127.0.0.1:' ~ machine.port }}"
+        HYPS_BROKER: ""
       changed_when: false
+
+    - name: Record that this machine has the data
+      ansible.builtin.copy:
+        dest: /opt/hyps/machine.json
+        content: "{{ probe.record | combine({'closing': 'dissolved'}) | to_nice_json }}\n"
+        mode: "600"
 
 # `hyps join` sets the package's store aside itself.
 - name: Stop the other control nodes, and set their stores aside

@@ -1,35 +1,67 @@
-# Copies the operator's files to this PC, and sets `operator_login` if it creates the first one.
+# Sets `credentials` to what clients need, and copies the operator's files and the authority to this PC.
+
+# Home Assistant gets a password only when it is asked for or needs its first, so that a revoked one stays so.
+- name: Ask for the clients' credentials
+  vars:
+    access: >-
+      hyps access --cafile {{ (keys ~ '/ca.crt') | quote }}
+      --image {{ (playbook_dir | dirname | dirname ~ '/models/images/star.jpg') | quote }}
+      --http-port {{ machine.settings.get('gateway.http_port') | int or 32168 }}
+  ansible.builtin.shell: |
+    set -e
+    unreported=$(cat /opt/hyps/unreported 2>/dev/null || true)
+    {{ access }}
+    {% if machine.settings.get('hub.home_assistant') %}
+    if [ -n "$unreported" ] || {{ ('hub.home_assistant' in hyps_settings | default({})) | lower }}; then
+      echo
+      {{ access }} add home-assistant 2>&1 || true
+      echo 'If it already has a broker, or must follow a change of leader, use the bridge in docs/home-assistant.md.'
+    fi
+    {% endif %}
+    if [ "$unreported" = open ]; then
+      printf '\nThe cluster was open, and is now closed. Give your clients a password, or repeat this command with --anonymous.\n'
+      hyps access exposed
+    fi
+  register: credentials
+  changed_when: false
+  failed_when: false
+  no_log: true
+
+- name: Report a failure
+  ansible.builtin.fail:
+    msg: "The cluster runs, but `hyps access` has failed: {{ credentials.stderr }}"
+  when: credentials.rc != 0
+
 - name: Create a private folder on this PC
   ansible.builtin.file:
-    path: ~/.hyps/clusters/{{ machine.name }}
+    path: "{{ keys }}"
     state: directory
     mode: "700"
   delegate_to: localhost
   become: false
 
-- name: Fetch the certificates and the guest's password for the broker
-  ansible.builtin.fetch:
-    src: /etc/hyps/certs/{{ item }}
-    dest: ~/.hyps/clusters/{{ machine.name }}/
-    flat: true
-    fail_on_missing: false
-  loop: >-
-    {{ ['ca.crt', 'operator/operator.crt', 'operator/operator.key', 'guest-password'] +
-       (['home-assistant/home-assistant.crt', 'home-assistant/home-assistant.key'] if machine.home_assistant else []) }}
-
-- name: Keep only the hash of that password on the machine
-  ansible.builtin.file:
-    path: /etc/hyps/certs/guest-password
-    state: absent
-
-- name: List the dashboard's logins
-  ansible.builtin.command: hyps login list -o json
-  register: logins
+# A new first machine needs this folder.
+- name: Pack the authority
+  ansible.builtin.shell: umask 077 && tar --create --sort=name --mtime=@0 --file /opt/hyps/authority.tar --directory /etc hyps/certs
   changed_when: false
 
-- name: Create the operator's login
-  ansible.builtin.command: hyps login add operator --as operator
-  register: operator_login
-  changed_when: true
+- name: Fetch it, and the operator's certificate
+  ansible.builtin.fetch:
+    src: "{{ item }}"
+    dest: "{{ keys }}/"
+    flat: true
+  loop:
+    - /opt/hyps/authority.tar
+    - /etc/hyps/certs/ca.crt
+    - /etc/hyps/certs/operator/operator.crt
+    - /etc/hyps/certs/operator/operator.key
   no_log: true
-  when: not logins.stdout | from_json | selectattr('role', 'eq', 'operator') | list
+
+- name: Keep these files private
+  ansible.builtin.file:
+    path: "{{ keys }}"
+    mode: u=rwX,go=
+    recurse: true
+  delegate_to: localhost
+  become: false
+  changed_when: false

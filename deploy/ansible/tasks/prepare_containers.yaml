@@ -106,11 +106,11 @@
 
 - name: Note whether the machine has other programs
   ansible.builtin.set_fact:
-    is_outdated: "{{ probe.record | length > 0 and image != probe.image }}"
+    is_outdated: "{{ probe.record | length > 0 and (machine.was_open or probe.images | unique != [image]) }}"
 
 # Control nodes need each other, so those of a stopped cluster cannot start one at a time.
 - name: Start stopped containers
   ansible.builtin.include_tasks: compose_up.yaml
   vars:
     compose_options: --no-recreate
-  when: probe.record | length > 0 and not is_outdated
+  when: probe.record | length > 0 and (machine.dissolves or not is_outdated)

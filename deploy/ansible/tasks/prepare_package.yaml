@@ -5,6 +5,12 @@
     dest: /opt/hyps/hyps.deb
     mode: "644"
 
+- name: Check its release
+  ansible.builtin.shell: |
+    dpkg --compare-versions "$(dpkg-deb --field /opt/hyps/hyps.deb Version)" ge 0.8.0 ||
+      { echo 'The package is older than this script. Pass --package=FILE or --build.' >&2; exit 1; }
+  changed_when: false
+
 - name: Download its dependencies
   ansible.builtin.shell: |
     set -e
@@ -32,4 +38,4 @@
     state: started
     enabled: true
   loop: [broker, hub, manager, voter, gateway, worker]
-  when: probe.record.control | default(false) and not is_outdated
+  when: probe.record.control | default(false) and (machine.dissolves or not (is_outdated or machine.has_open_secrets))

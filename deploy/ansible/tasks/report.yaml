@@ -8,7 +8,7 @@
   failed_when: false
   when: reporter | length > 0
 
-- name: Write the report
+- name: Write the report, which has no secrets
   ansible.builtin.set_fact:
     report: "{{ lookup('template', 'report.j2') }}"
 
@@ -20,9 +20,10 @@
 - name: Pass the report to cluster.sh
   ansible.builtin.copy:
     dest: "{{ hyps_output }}/report"
-    content: "{{ report }}"
+    content: "{{ report ~ ('\n' ~ credentials.stdout ~ '\n' if credentials is defined else '') }}"
     mode: "600"
   delegate_to: localhost
   become: false
   changed_when: false
+  no_log: true
   when: hyps_output is defined

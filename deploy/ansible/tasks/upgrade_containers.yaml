@@ -1,4 +1,6 @@
-# Replaces only the image. Results pause from the first task until the second has started the containers.
+# Results pause only during the last two tasks. A run that fails is repeated, because a container has the old image.
+- name: Configure the new containers
+  ansible.builtin.import_tasks: configure_containers.yaml
 
 # Ansible finishes this task on all machines before it begins the next, so old and new hubs never run together.
 # The broker stops first, because it would acknowledge images without a hub, and then lose them.
@@ -9,9 +11,7 @@
   changed_when: true
   when: probe.record.control
 
-# `.env` changes last, so that a run that fails here is repeated.
 - name: Start the new containers
-  ansible.builtin.shell:
-    chdir: /opt/hyps
-    cmd: IMAGE={{ image }} {{ compose }} up --detach && sed -i 's/^IMAGE=.*/IMAGE={{ image }}/' .env
-  changed_when: true
+  ansible.builtin.import_tasks: compose_up.yaml
+  vars:
+    compose_options: --remove-orphans

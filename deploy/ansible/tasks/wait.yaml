@@ -6,7 +6,7 @@
         stdin: "{{ lookup('file', 'wait.py') }}"
       # `hyps leave` removes the package's note of the broker.
       environment:
-        HYPS_BROKER: "{{ 'mqtts://127.0.0.1:8883' if machine.secure else '127.0.0.1:' ~ machine.port }}"
+        HYPS_BROKER: mqtts://127.0.0.1:8883
       delegate_to: "{{ groups.hyps[0] }}"
       changed_when: false
   rescue:
