@@ -13,9 +13,9 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
 
-import paho.mqtt.client as mqtt
-
 from pis import MEMORY_KB, ROOT, Pis, ask, cluster_sh, output_of, run, run_tests, wait_until
+from closed import (assert_client_is_confined, assert_passwords_spread,
+                    assert_strangers_get_nothing, connection_in, open_link, password_in, refusal)
 from history import Recorder
 from machines import OBSERVER
 from terminal import run_in_terminal
@@ -24,7 +24,10 @@ ASSETS = os.environ.get("HYPS_ASSETS")
 VERSION = re.search(r"hyps VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 ARCHITECTURE = output_of("dpkg", "--print-architecture").strip()
 PACKAGE = ROOT / f"build/hyps_{VERSION}+deb13_{ARCHITECTURE}.deb"
-INFER = "hyps infer /usr/local/share/hyps/models/images/star.jpg"
+MODELS = "/usr/local/share/hyps/models"
+INFER = f"hyps infer {MODELS}/images/star.jpg"
+PORTS = [8883, 9184, 32168]
+CONTROL_PORTS = [2390, 2391, 2392]
 KEYS = Path.home() / ".hyps/clusters/pi1"
 THREE = ["pi1", "pi2", "pi3"]
 FOUR = [*THREE, "pi4"]
@@ -56,27 +59,15 @@ def interrupted_tasks(events, worker):
     return (begun - stolen) & by_others
 
 
-def dashboard_login(pi, keys, password):
-    """The broker's return code for a browser that connects through the gateway."""
-    versions = getattr(mqtt, "CallbackAPIVersion", None)
-    client = mqtt.Client(*([versions.VERSION2] if versions else []), client_id="hyps-browser",
-                         transport="websockets")
-    codes = []
-    client.on_connect = lambda _client, _data, _flags, code, *_: codes.append(code)
-    client.username_pw_set("guest", password)
-    client.tls_set(keys / "ca.crt")
-    client.ws_set_options("/")
-    client.connect(pi.address, 32168)
-    wait_until(lambda: client.loop(1) or codes, "the broker's reply")
-    client.disconnect()
-    return codes[0] if codes else -1
-
-
 def act(pi, action, login):
     return json.loads(output_of(
-        "curl", "--silent", "--cacert", KEYS / "ca.crt", "--data", json.dumps({"name": "pi4"}),
+        "curl", "--silent", "--cacert", KEYS / "ca.crt", "--data", json.dumps({"name": "pi3"}),
         "--header", f"Hyps-Login: {json.dumps(login)}",
         f"https://{pi.address}:32168/dashboard/{action}"))
+
+
+def processes():
+    return set(output_of("pgrep", "^(hyps-|mosquitto$|etcd$)").split())
 
 
 class Cluster(unittest.TestCase):
@@ -90,10 +81,38 @@ class Cluster(unittest.TestCase):
             wait_until(lambda: shell(publish + "; sleep 1") or listener.poll() is not None,
                        "a result")
             self.assertEqual(json.loads(listener.stdout.read())["top"][0]["label"], "star")
+        curl, = re.findall(r"^  (curl .*)", report, re.M)
+        self.assertIn('"star"', shell(f"{curl} --silent"))
+
+    def assert_closed(self, report, ports, models=MODELS):
+        """The cluster has three machines, and pi4 is a stranger."""
+        self.assert_printed_commands_work(report)
+        open_link(report)
+        assert_strangers_get_nothing(self, self.pis[3], self.pis[:3], ports)
+        assert_client_is_confined(self, self.pis[0], report, models)
+        password = password_in(report)
+        self.assertNotIn(password, report.partition("PLAY RECAP")[0])
+        for pi in self.pis[:3]:
+            self.assertIn("star", pi.ssh(f"hyps infer {models}/images/star.jpg"))
+            self.assertNotIn(password, pi.ssh("sudo journalctl"))
+            self.assertEqual(pi.ssh(
+                f"sudo -u nobody grep -rlsF -e {password} -e 'PRIVATE KEY' /etc/hyps /opt/hyps "
+                "/home --exclude=hyps.deb || :"), "")
+
+    def assert_additions_restart_nothing(self):
+        """The cluster has three control nodes. It gets a password, and pi4 in the open zone."""
+        before = processes()
+        assert_passwords_spread(self, self.pis[:3])
+        cluster_sh("up", "--open", "pi4", *FOUR)
+        self.assertLess(before, processes())
+        self.assertEqual({key.name for key in self.pis[3].root.glob("*/hyps/certs/**/*.key")},
+                         {"pi4.key"})
+        self.assertEqual([pi.name for pi in self.pis if list(pi.root.glob("*/hyps/certs/ca.key"))],
+                         ["pi1"])
+        zones = {worker["id"]: worker["zone"] for worker in ask(self.pis[1], "workers")["workers"]}
+        self.assertEqual(zones, {"pi1": "safe", "pi2": "safe", "pi3": "safe", "pi4": "open"})
 
     def assert_up_changes_nothing(self, hosts):
-        def processes():
-            return output_of("pgrep", "^(hyps-|mosquitto$|etcd$)")
         before = processes()
         report = cluster_sh("up", *hosts)
         self.assertNotRegex(report, r"changed=[1-9]")
@@ -105,29 +124,6 @@ class Cluster(unittest.TestCase):
         cluster_sh("down", *hosts)
         self.assertIn("pi2 does not run: ", cluster_sh("status", *hosts, code=1))
         self.assertIn("kept: ready", cluster_sh("up", *hosts))
-
-    def assert_secured(self, report, port):
-        self.assertIn("survives the loss", report)
-        self.assert_printed_commands_work(report)
-        keys = KEYS
-        password = (keys / "guest-password").read_text().strip()
-        self.assertFalse(list(self.pis[0].root.glob("*/hyps/certs/guest-password")))
-        printed = re.search(r"Log in as operator, with the password (\S+)", report)[1]
-        session = act(self.pis[1], "log-in", {"name": "operator", "password": printed})
-        for pi in self.pis[:3]:
-            wait_until(lambda: "output" in act(pi, "undrain", session), "an action")
-            anonymous = ["mosquitto_pub", "-h", pi.name, "-p", port, "-t", "hyps/query", "-n"]
-            self.assertNotEqual(subprocess.run(anonymous, capture_output=True).returncode, 0)
-            self.assertIn("<title>hyps", output_of("curl", "--silent", "--cacert", keys / "ca.crt",
-                                                   f"https://{pi.address}:32168/"))
-            self.assertEqual(dashboard_login(pi, keys, password), 0)
-            self.assertNotEqual(dashboard_login(pi, keys, "wrong"), 0)
-        self.assertEqual({key.name for key in self.pis[3].root.glob("*/hyps/certs/**/*.key")},
-                         {"pi4.key"})
-        self.assertEqual([pi.name for pi in self.pis if list(pi.root.glob("*/hyps/certs/ca.key"))],
-                         ["pi1"])
-        zones = {worker["id"]: worker["zone"] for worker in ask(self.pis[1], "workers")["workers"]}
-        self.assertEqual(zones, {"pi1": "safe", "pi2": "safe", "pi3": "safe", "pi4": "open"})
 
     def test_unfit_machines_are_named_before_anything_changes(self):
         self.assertIn("pi5 is unreachable", cluster_sh("up", "pi1", "pi5", code=1))
@@ -148,9 +144,8 @@ class Cluster(unittest.TestCase):
         up, split, listen, kill, logs, restart, *rest = commands_in("docs/install.md",
                                                                     "Containers on Pis")
         report = shell(up)
-        self.assert_printed_commands_work(report)
-        self.assertIn("<title>hyps", output_of("curl", "--silent",
-                                               re.search(r"Dashboard: (\S+)", report)[1]))
+        self.assert_closed(report, [1883, 8080, *PORTS])
+        listen, kill = (text.replace("PASSWORD", password_in(report)) for text in (listen, kill))
         for worker in ask(self.pis[0], "workers")["workers"]:
             self.assertEqual((worker["zone"], worker["cores"]), ("safe", os.cpu_count()))
         self.assertNotIn(" warning ", self.pis[0].ssh("cd /opt/hyps && docker compose logs"))
@@ -192,9 +187,12 @@ class Cluster(unittest.TestCase):
         for commands in rest:
             shell(commands)
         self.assert_up_changes_nothing(THREE)
+        assert_strangers_get_nothing(self, self.pis[3], self.pis[:3],
+                                     [1883, 8080, *PORTS, *CONTROL_PORTS])
+        self.assert_additions_restart_nothing()
 
     def test_no_accepted_job_is_lost_in_faults_and_a_change_of_settings(self):
-        cluster_sh("up", "--control-nodes", 3, *THREE)
+        cluster_sh("up", "--control-nodes", 3, "--anonymous", *THREE)
         recorder = Recorder(SimpleNamespace(machines=self.pis[:3]), window=4)
         for is_leader in False, True:
             recorder.wait_for_results(50)
@@ -217,10 +215,15 @@ class Cluster(unittest.TestCase):
                       self.pis[2].ssh("docker exec hyps-hub hyps-hub --print-config"))
         self.assertIn("ghost", cluster_sh("up", "--set", "hub.ghost=1", *FOUR, code=1))
         self.assert_up_changes_nothing(FOUR)
+        cluster_sh("up", "--no-anonymous", *FOUR)
+        for pi in self.pis[:3]:
+            self.assertIn("authori", refusal(["-h", pi.address]))
 
         # A wiped first machine must join the others instead of founding a new cluster.
         cluster_sh("down", "--delete-data", "pi1")
         self.assertFalse(self.pis[0].ssh("docker ps -aq; docker volume ls -q; docker image ls -q"))
+        shell(re.search(r"scp .*authority.tar'", " ".join(
+            cluster_sh("up", *FOUR, code=1).split()))[0])
         self.assertIn("survives the loss", cluster_sh("up", *FOUR))
         self.assertGreater(ask(self.pis[0], "status")["jobs_done"], 100)
 
@@ -268,8 +271,8 @@ class Cluster(unittest.TestCase):
                             "--model detector --fps 5 --motion off")
         for control_nodes in 1, 3:
             report = cluster_sh("up", "--control-nodes", control_nodes, *FOUR)
-            leader = re.search(r"mosquitto_sub .*-h (\S+)", report)[1]
-            topics = shell(f"mosquitto_sub -h {leader} -t 'hyps/camera/+/result' -F %t -W 90 || :")
+            topics = shell(f"mosquitto_sub {shlex.join(connection_in(report))} "
+                           "-t 'hyps/camera/+/result' -F %t -W 90 || :")
             self.assertEqual(len(set(topics.split()[-20 * cameras:])), cameras)
             print(f"{control_nodes=}: {len(topics.split())} results in 90 s")
             print(self.pis[0].ssh("hyps camera list; hyps get partitions"))
@@ -280,69 +283,63 @@ class Cluster(unittest.TestCase):
                                  {"0", "false"})
 
     def secure_three_control_nodes(self, models, *options):
-        """Starts open, collects a model, a camera and its events, and then adds --secure."""
+        """Collects a model, a camera and its events, and then adds --secure."""
         first = self.pis[0]
-        report = cluster_sh("up", "--control-nodes", 3, "--open", "pi4", *options, *FOUR)
-        self.assertIn("Anyone on this network", report)
+        password = password_in(cluster_sh("up", "--control-nodes", 3, *options, *THREE))
         first.ssh(f"hyps deploy {models}/traffic.onnx --keep newest && "
                   f"hyps camera add street {models}/traffic.mp4 --model traffic --on pi1")
         wait_until(lambda: len(ask(first, "events")["events"]) >= 2, "events")
         before = {event["id"] for event in ask(first, "events")["events"]}
-        authority, = first.root.glob("var/lib/hyps/hub/control/tls/ca.crt" if options else
-                                     "var/lib/docker/volumes/*/_data/control/tls/ca.crt")
-        overheard = authority.read_text()
-        report = cluster_sh("up", "--secure", "--home-assistant", "--accelerator", "coral", *FOUR)
+        report = cluster_sh("up", "--secure", "--home-assistant", *THREE)
         print(report[report.index("PLAY RECAP"):])
-        self.assertNotEqual(authority.read_text(), overheard)
-        self.assertIn("traffic: ready", first.ssh("sudo hyps get status"))
+        self.assertEqual(password_in(report), password)
+        self.assertIn("survives the loss", report)
         stored = {event["id"] for event in ask(first, "events --since 1h")["events"]}
         self.assertLessEqual(before, stored)
         wait_until(lambda: {event["id"] for event in ask(first, "events")["events"]} - stored,
                    "a new event")
 
-        entered = dict(re.findall(r"(?m)^  ([A-Z][\w ]+?)  +(\S+)$", report))
+        entered = dict(re.findall(r"(?m)^  ([A-Z][\w ]+?)  +([^\s,]+)", report))
         self.assertIn("/config", shell(
-            "mosquitto_sub -h {Broker} -p {Port} -i {Client ID} --cert {Client certificate} "
-            "--key {Private key} --cafile {Custom CA} -t 'homeassistant/device/+/config' "
-            "-F %t -C 1 -W 60".format_map(entered)))
+            "mosquitto_sub -h {Broker} -p {Port} -u {Username} -P {Password} --cafile {Custom CA} "
+            "-t 'homeassistant/device/+/config' -F %t -C 1 -W 60".format_map(entered)))
         with in_background(f"exec {sys.executable} -m http.server --bind {OBSERVER} 8000 "
                            f"--directory {ROOT}/models/images 2>/dev/null") as server:
-            # This server computes nothing, but only a host with the certificate finds that out.
+            # This server computes nothing, but only a host that reaches the broker finds that out.
             self.assertRegex(first.ssh(
-                f"sudo hyps accelerator add coral http://{OBSERVER}:8000 --model shapes "
+                f"hyps accelerator add coral http://{OBSERVER}:8000 --model shapes "
                 f"--known {models}/images/star.jpg 2>&1 || :"), "it has no /v2/models/shapes")
             server.terminate()
-        first.ssh("sudo hyps camera remove street")
-        wait_until(lambda: "gone" in first.ssh("sudo hyps remove traffic && echo gone || :"),
+        first.ssh("hyps camera remove street")
+        wait_until(lambda: "gone" in first.ssh("hyps remove traffic && echo gone || :"),
                    "the end of the camera's last frames")
+
+        link = re.search(r"#login=(\S+)", first.ssh("sudo hyps access"))[1]
+        session = act(self.pis[1], "log-in", {"link": link})
+        for pi in self.pis[:3]:
+            wait_until(lambda: "output" in act(pi, "undrain", session), "an action")
         return report
 
     def test_a_secured_dashboard_in_a_browser(self):
-        report = cluster_sh("up", "--secure", "--control-nodes", 3,
-                            "--set", "hub.show_pictures=true",
-                            "--set", "hub.store_event_pictures=true", *FOUR)
+        cluster_sh("up", "--secure", "--control-nodes", 3, "--set", "hub.show_pictures=true",
+                   "--set", "hub.store_event_pictures=true", *FOUR)
         subprocess.run(
             ["node", "--test", "--test-concurrency=1", "--test-reporter=spec", "actions_test.js",
              "sessions_test.js"], cwd=os.environ["HYPS_PAGE"], check=True, env=os.environ | {
                  "HYPS_ROOT": str(ROOT), "CHROMIUM": shutil.which("chromium-headless-shell"),
                  "HYPS_MACHINES": " ".join(FOUR),
-                 "HYPS_DASHBOARDS": " ".join(re.findall(r"Dashboard: (\S+)", report))})
+                 "HYPS_DASHBOARDS": " ".join(f"https://{pi.address}:32168" for pi in self.pis[:3])})
 
     def test_the_readme(self):
         up, kill = commands_in("README.md", "On Raspberry Pis")
-        for count, verb in enumerate([" up ", " up --secure "], 1):
-            report = shell(up.replace(" up ", verb))
-            self.assert_printed_commands_work(report)
-            shell(re.search(r"mosquitto_pub .*", report)[0] + " --repeat 900")
-            self.assertGreaterEqual(shell(kill).count("pi2 crashed"), count)
-            wait_until(lambda: all(worker["online"] for worker in
-                                   ask(self.pis[0], "workers")["workers"]), "pi2's worker")
-        printed = re.search(r"Log in as operator, with the password (\S+)", report)[1]
-        session = act(self.pis[0], "log-in", {"name": "operator", "password": printed})
-        self.assertIn("max_model_bytes", act(self.pis[0], "check", session))
-        self.assertIn("star", self.pis[0].ssh(INFER))
-        self.assertIn("survives the loss", cluster_sh("up", "--control-nodes", 3, *THREE))
-        wait_until(lambda: "max_model_bytes" in act(self.pis[2], "check", session), "the session")
+        report = shell(up)
+        self.assert_printed_commands_work(report)
+        open_link(report)
+        shell(re.search(r"mosquitto_pub .*", report)[0] + " --repeat 900")
+        self.assertIn("pi2 crashed", shell(kill))
+        certificate = re.search(r"HYPS_BROKER_CERTIFICATE=(\S+).crt", report)[1]
+        shell(f"mosquitto_sub -h pi1 -p 8883 --cafile {KEYS}/ca.crt --cert {certificate}.crt "
+              f"--key {certificate}.key -t hyps/status -C 1 -W 60")
 
     def check_floating_address(self, *options):
         def holders():
@@ -355,6 +352,7 @@ class Cluster(unittest.TestCase):
         cluster_sh("up", "--control-nodes", 3, *options, *THREE)
         report = cluster_sh("up", "--floating-address", FLOATING, *THREE)
         self.assertEqual(re.findall(r"mosquitto_.* -h (\S+)", report), [FLOATING] * 2)
+        self.assertIn(f"-h {FLOATING} ", self.pis[0].ssh("sudo hyps access"))
         self.assert_printed_commands_work(report)
         self.assert_up_changes_nothing(THREE)
 
@@ -385,31 +383,33 @@ class Cluster(unittest.TestCase):
         self.check_floating_address("--package")
 
     def test_secured_containers(self):
-        report = self.secure_three_control_nodes("/usr/local/share/hyps/models")
-        self.assert_secured(report, "1883")
-        self.assertIn("star", self.pis[1].ssh(INFER))
+        report = self.secure_three_control_nodes(MODELS)
+        self.assert_closed(report, [1883, 8884, *PORTS, *CONTROL_PORTS])
+        self.assert_additions_restart_nothing()
         self.assert_up_changes_nothing(FOUR)
         self.assert_down_keeps_the_data(FOUR)
         self.pis[0].ssh("sudo hyps certs issue alice")
         self.pis[3].ssh("sudo hostname alice")
         self.assertIn("certificate alice", cluster_sh("up", *FOUR, code=1))
 
-    def test_the_secured_package(self):
-        report = self.secure_three_control_nodes("/usr/share/hyps/models", "--package",
-                                                 "--set", "hub.show_pictures=true")
-        self.assert_secured(report, "1884")
+    def test_the_package(self):
+        report = cluster_sh("up", "--package", *THREE)
+        self.assert_closed(report, [1884, 8080, *PORTS], "/usr/share/hyps/models")
+        self.assertIn("survives the loss", cluster_sh("up", "--control-nodes", 3, *THREE))
+        assert_strangers_get_nothing(self, self.pis[3], self.pis[:3],
+                                     [1884, 8080, *PORTS, *CONTROL_PORTS])
+        self.assert_additions_restart_nothing()
+        self.assert_up_changes_nothing(FOUR)
 
-        def stores_set_aside():
-            return [len(list(pi.root.glob("var/lib/hyps/hub.old-*"))) for pi in self.pis]
-        self.assertEqual(stores_set_aside(), [0, 1, 1, 0])
+    def test_the_secured_package(self):
+        models = "/usr/share/hyps/models"
+        report = self.secure_three_control_nodes(models, "--package",
+                                                 "--set", "hub.show_pictures=true")
+        self.assert_closed(report, [1884, 8884, *PORTS, *CONTROL_PORTS], models)
         self.assertIn("show_pictures: true", self.pis[2].ssh(
             "sudo hyps-hub --config /etc/hyps/hub.yaml --print-config"))
+        self.assert_additions_restart_nothing()
         self.assert_up_changes_nothing(FOUR)
-        for command, is_listed in ("issue", True), ("revoke", False):
-            self.pis[0].ssh(f"sudo hyps certs {command} alice")
-            for pi in self.pis[1:3]:
-                wait_until(lambda: is_listed == ("user alice" in pi.ssh(
-                    "sudo cat /etc/hyps/certs/acl")), "the access policy")
         self.assert_down_keeps_the_data(FOUR)
         rebuilt = self.pis.folder / "rebuilt.deb"
         run("dpkg-deb", "--raw-extract", PACKAGE, self.pis.folder / "deb")
@@ -418,7 +418,7 @@ class Cluster(unittest.TestCase):
         self.assertIn("kept: ready", cluster_sh("up", f"--package={rebuilt}", *FOUR))
         for pi in self.pis:
             self.assertTrue((pi.root / "usr/share/hyps/rebuilt").exists())
-        self.assertEqual(stores_set_aside(), [0, 1, 1, 0])
+            self.assertFalse(list(pi.root.glob("var/lib/hyps/hub.old-*")))
         cluster_sh("down", "--delete-data", *FOUR)
         for pi in self.pis:
             self.assertFalse(list(pi.root.glob("*/hyps")) + list(pi.root.glob("var/lib/hyps")))

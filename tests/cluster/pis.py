@@ -55,6 +55,7 @@ def own_cgroups():
 class Pi:
     def __init__(self, name, address, system, folder, public_key):
         self.name, self.address = name, address
+        self.ipv6_address = "fd77::" + address.rpartition(".")[2]
         self.root = folder / name
         self._process = None
         self._cgroups = [parent / f"{folder.name}-{name}" for parent in own_cgroups()]
@@ -76,6 +77,7 @@ class Pi:
         run("ip", "link", "add", name, "type", "veth", "peer", "eth0", "netns", name)
         run("ip", "link", "set", name, "master", "switch", "up")
         run("ip", "-n", name, "address", "add", f"{address}/24", "dev", "eth0")
+        run("ip", "-n", name, "address", "add", f"{self.ipv6_address}/64", "dev", "eth0", "nodad")
         run("ip", "-n", name, "link", "set", "eth0", "up")
         # Docker needs this, and cannot set it under systemd-nspawn.
         run("ip", "netns", "exec", name, "sysctl", "--quiet", "net.ipv4.ip_forward=1")
@@ -178,7 +180,7 @@ def cluster_sh(*words, code=0, clone=ROOT):
 
 
 def ask(pi, what):
-    return json.loads(pi.ssh(f"sudo hyps get {what} -o json"))
+    return json.loads(pi.ssh(f"hyps get {what} -o json"))
 
 
 def run_tests(package=None):

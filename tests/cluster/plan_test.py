@@ -24,7 +24,7 @@ from plan import host_path, loading_mb, make_plan  # noqa: E402
 def fresh(number):
     return {"hostname": f"pi{number}", "address": f"192.0.2.{number}", "architecture": "arm64",
             "system": "debian", "release": "13", "memory_mb": 904, "free_mb": 20_000,
-            "has_docker": False, "has_authority": False, "runs_package": False, "compose": "",
+            "has_docker": False, "authority": "", "runs_package": False, "compose": "",
             "installed": [], "ports": [22], "record": {}, "subnets": ["192.0.2.0/24"],
             "keepalived_addresses": [], "has_memory_cgroup": True}
 
@@ -50,8 +50,20 @@ class Plan(unittest.TestCase):
         self.assertEqual(plan["problems"], [])
         for host, machine in plan["machines"].items():
             self.probes[host]["record"] = machine["record"]
-            self.probes[host]["has_authority"] |= machine["secure"] and machine["first"]
+            if machine["first"]:
+                self.probes[host]["authority"] = "secure" if machine["secure"] else "closed"
         return plan["machines"]
+
+    def up_with_release_0_7(self, **options):
+        self.up(**options)
+        for probe in self.probes.values():
+            del probe["record"]["closed"]
+            probe["record"]["accelerators"] = []
+            probe["authority"] = probe["authority"].replace("closed", "")
+
+    def replace_first_machine(self):
+        """The new machine has a copy of the authority."""
+        self.probes["pi1"] = fresh(1) | {"authority": "closed"}
 
     def assert_refused(self, text, hosts="", **options):
         plan = self.plan(hosts, **options)
@@ -99,25 +111,25 @@ class Plan(unittest.TestCase):
                 self.assertIn(service["environment"]["TMPDIR"], folders, name)
 
     def printed_hosts(self):
-        """The hosts in the commands that `status` prints."""
+        """The hosts that `status` prints."""
         replies = [{"rc": 0, "stdout": text} for text in ("{}", '{"models": []}', "", "")]
         report = render("report.j2", groups={"hyps": []}, reporter="pi1", playbook_dir="/a/b",
                         hostvars={"pi1": {"probe": self.probes["pi1"]}}, asked={"results": replies})
-        return re.findall(r"mosquitto_.* -h (\S+)", report)
+        return re.search(r"connect to (\S+), and browsers to http://(\S+):", report).groups()
 
     def test_a_floating_address_is_remembered_printed_and_removed(self):
         self.up(control_nodes=3)
         for probe in self.probes.values():
             del probe["record"]["floating_address"]  # Release 0.6.0 wrote such records.
-        self.assertEqual(self.printed_hosts(), ["192.0.2.1"] * 2)
+        self.assertEqual(self.printed_hosts(), ("192.0.2.1",) * 2)
         self.assertEqual(self.up()["pi1"]["floating_address"], "")
         self.up(floating_address="192.0.2.50")
-        self.probes["pi1"] = fresh(1)
+        self.replace_first_machine()
         self.up()
-        self.assertEqual(self.printed_hosts(), ["192.0.2.50"] * 2)
+        self.assertEqual(self.printed_hosts(), ("192.0.2.50",) * 2)
         self.up(floating_address="")
         self.up()
-        self.assertEqual(self.printed_hosts(), ["192.0.2.1"] * 2)
+        self.assertEqual(self.printed_hosts(), ("192.0.2.1",) * 2)
 
     def test_only_control_nodes_get_keepalived(self):
         for package in False, True:
@@ -198,47 +210,66 @@ class Plan(unittest.TestCase):
         self.probes["pi2"]["address"] = "192.0.2.99"
         self.assert_refused("whose address was 192.0.2.2")
 
-    def test_three_control_nodes_are_secured_by_joining_again(self):
+    def test_three_open_control_nodes_are_closed_by_joining_again(self):
         def having(key, machines):
             return [host for host, machine in machines.items() if machine[key]]
-        self.up(control_nodes=3)
-        self.probes["pi1"] = fresh(1)
-        self.assert_refused("pi1 is not a control node yet", secure=True)
-        self.up()
-        machines = self.plan(secure=True)["machines"]
-        self.assertEqual(having("has_open_secrets", machines), ["pi1", "pi2", "pi3"])
+        control = ["pi1", "pi2", "pi3"]
+        self.up_with_release_0_7(control_nodes=3)
+        self.assert_refused("pi4 is not a control node yet", "pi1 pi2 pi4")
+        machines = self.plan()["machines"]
+        self.assertEqual(having("was_open", machines), list(self.probes))
+        self.assertEqual(having("has_open_secrets", machines), control)
+        self.assertEqual(having("dissolves", machines), control)
         self.assertEqual(having("joins", machines), ["pi2", "pi3"])
         self.assertEqual(having("waits_for_redundancy", machines), ["pi3"])
 
-        # A run has failed after the first machine took the data, and another after securing it.
-        self.probes["pi1"]["record"]["securing"] = True
-        self.assert_refused("pi1 is being secured", "pi2 pi1 pi3")
+        # Runs fail while the first machine takes the data, after that, and after it is closed.
+        self.probes["pi1"]["record"]["closing"] = "begun"
+        self.assert_refused("pi1 is being closed", "pi2 pi1 pi3")
         self.assertEqual(self.plan()["machines"], machines)
-        self.probes["pi1"] |= {"record": machines["pi1"]["record"], "has_authority": True}
+        self.probes["pi1"]["record"]["closing"] = "dissolved"
+        self.assertEqual(having("dissolves", self.plan()["machines"]), [])
+        self.probes["pi1"] |= {"record": machines["pi1"]["record"], "authority": "closed"}
         self.assertEqual(having("has_open_secrets", self.up()), ["pi2", "pi3"])
-        self.assertEqual(having("has_open_secrets", self.up()), [])
+        self.assertEqual(having("has_open_secrets", self.up(secure=True)), [])
 
-    def test_only_safe_machines_get_an_accelerators_certificate(self):
-        self.up(secure=True, open=["pi6"], accelerators=["coral"])
-        machines = self.up()
-        self.assertIn("coral", machines["pi5"]["certificates"])
-        self.assertEqual(machines["pi6"]["certificates"], ["pi6"])
-        for name in "hub", "a b", "pi2-gateway":
-            self.assert_refused("cannot be called", accelerators=[name])
-        self.assert_refused("pi2 has the name of an accelerator", accelerators=["pi2"])
+    def test_an_earlier_releases_interrupted_securing_continues(self):
+        self.up_with_release_0_7(control_nodes=3)
+        self.probes["pi1"]["record"]["securing"] = True
+        self.assert_refused("pi1 is being closed", "pi2 pi1 pi3")
+        first = self.up()["pi1"]
+        self.assertTrue(first["secure"] and first["dissolves"])
 
-    def test_securing_does_not_stop_a_gateway_that_serves_frigate(self):
-        self.up(settings={"gateway.zmq_port": 5555})
-        self.assert_refused("gateway.zmq_allow", secure=True)
-        self.up(secure=True, settings={"gateway.zmq_allow": "192.0.2.20"})
+    def test_an_upgrade_first_checks_frigates_address_and_the_new_port(self):
+        self.up_with_release_0_7()
+        self.probes["pi1"]["record"]["settings"] = {"gateway.zmq_port": "5555"}
+        self.assert_refused("gateway.zmq_allow")
+        self.probes["pi1"]["ports"] += [1883, 8883]
+        allowed = {"gateway.zmq_allow": "192.0.2.20"}
+        self.assert_refused("another program on port 8883", settings=allowed)
+        self.probes["pi1"]["ports"].remove(8883)
+        self.up(settings=allowed)
+
+    def test_each_container_has_only_its_own_certificate(self):
+        for secure in False, True:
+            machines = self.up(control_nodes=3, open=["pi6"], secure=secure)
+            self.assertEqual(machines["pi5"]["certificates"], ["pi5", "pi5-gateway"])
+            services = yaml.safe_load(render("compose.yaml.j2", machine=machines["pi2"],
+                                             probe=self.probes["pi2"]))["services"]
+            mounted = {name: re.findall(r":/etc/hyps/certs/([^:]+):ro", str(service["volumes"]))
+                       for name, service in services.items()}
+            self.assertEqual(mounted, {
+                "broker": ["hyps-access", "broker", "mosquitto.conf"],
+                "hub": ["hyps-access", "hub"], "manager": ["manager"], "voter": ["voter"],
+                "gateway": ["pi2-gateway"] + ["broker"] * secure, "worker": ["pi2"]})
 
     def test_only_the_founder_does_not_join(self):
         def joining(machines):
             return [host for host, machine in machines.items() if machine["joins"]]
         self.up()
         self.assertEqual(joining(self.up(control_nodes=3)), ["pi2", "pi3"])
-        self.assertEqual(joining(self.up("pi2 pi1 pi3")), ["pi2", "pi3"])
-        self.probes["pi1"] = fresh(1)
+        self.assertEqual(joining(self.up("pi1 pi3 pi2")), ["pi3", "pi2"])
+        self.replace_first_machine()
         self.assertEqual(joining(self.up()), ["pi1", "pi2", "pi3"])
 
     def test_an_upgrade_waits_for_redundancy_after_each_control_node(self):
@@ -265,11 +296,21 @@ class Plan(unittest.TestCase):
             self.probes["pi6"]["hostname"] = name
             self.assert_refused("pi6 has the host name")
 
-    def test_a_secured_cluster_never_gets_a_second_authority(self):
-        self.up(secure=True)
-        self.assert_refused("cannot be opened again", secure=False)
+    def test_a_cluster_never_gets_a_second_authority(self):
+        self.up()
         self.probes["pi1"] = fresh(1)
         self.assert_refused("pi1 does not have the cluster's certificate authority")
+        self.assert_refused("~/.hyps/clusters/pi1/authority.tar pi1:")
+
+    def test_a_secure_cluster_stays_so(self):
+        self.up_with_release_0_7(secure=True, control_nodes=3)
+        self.assert_refused("cannot do without TLS", secure=False)
+        for machine in self.plan()["machines"].values():
+            self.assertTrue(machine["secure"])
+            self.assertFalse(machine["was_open"] or machine["has_open_secrets"])
+        for probe in self.probes.values():
+            probe["record"] = {}  # Only the authority is left.
+        self.assertTrue(self.up()["pi1"]["secure"])
 
     def test_a_worker_never_has_the_name_of_a_services_certificate(self):
         self.probes["pi1"]["hostname"] = "hub"
@@ -295,14 +336,6 @@ class Compose(unittest.TestCase):
         for file in *ROOT.glob("deploy/compose*.yaml"), *ROOT.glob("deploy/ansible/templates/*"):
             text = file.read_text()
             self.assertEqual(text.count("max-size"), text.count("driver: json-file"), file)
-
-    def test_the_readmes_cluster_has_fixed_ports_and_can_vote(self):
-        text = (ROOT / "deploy/compose.yaml").read_text()
-        ports = re.findall(r"\$\{(\w+_PORT):-([^}]*)\}", text)
-        self.assertEqual([name for name, port in ports if not port.isdigit()], [])
-        self.assertCountEqual(ports, re.findall(r"(?m)^(?!PEOPLE)(\w+_PORT)=(.*)",
-                                                (ROOT / "deploy/.env.example").read_text()))
-        self.assertEqual(len(re.findall(r"HYPS_ZONE: \S*safe", text)), 4)
 
     def test_each_broker_has_its_own_volume(self):
         for name, count in ("compose.yaml", 1), ("compose.failover.yaml", 3):
@@ -394,6 +427,11 @@ class Script(unittest.TestCase):
                                ("--floating-address none", "")):
             self.run_script("up", *words.split(), "pi1")
             self.assertEqual(self.calls[-1]["options"]["hyps_floating_address"], address)
+
+    def test_anonymous_clients_are_admitted_and_refused(self):
+        for words, value in ([], None), (["--anonymous"], True), (["--no-anonymous"], False):
+            self.run_script("up", *words, "pi1")
+            self.assertIs(self.calls[-1]["options"].get("hyps_anonymous"), value)
 
     def test_only_missing_and_outdated_files_are_built(self):
         builds = f"arm64 12 {self.clone}/12.deb\narm64 13 {self.clone}/13.deb"

@@ -5,9 +5,11 @@ HYPS_OLD and HYPS_NEW name two image archives or two packages, and HYPS_OLD_CLON
 old one. upgrade.sh sets them.
 """
 import contextlib
+import itertools
 import json
 import os
 import re
+import subprocess
 import threading
 import time
 import unittest
@@ -16,6 +18,7 @@ from pathlib import Path
 import paho.mqtt.client as mqtt
 
 from pis import ROOT, Pis, ask, cluster_sh, output_of, run_tests, wait_until
+from closed import assert_strangers_get_nothing, connection_in, password_in, refusal, try_ports
 from history import IMAGES
 
 OLD, NEW = os.environ["HYPS_OLD"], os.environ["HYPS_NEW"]
@@ -43,6 +46,7 @@ class Client(contextlib.ExitStack):
         self._sources = {}  # By message ID
         self._acknowledged_ids = set()
         self._lock = threading.Lock()
+        self._connections = []
         for pi in control_nodes:
             self._connect(pi, "hyps/+/events", self._on_events)
         self._client = self._connect(control_nodes[0], "hyps/+/output", self._on_result,
@@ -57,10 +61,15 @@ class Client(contextlib.ExitStack):
         client.reconnect_delay_set(0.2, 0.2)
         client.connect(pi.address, PORT)
         client.loop_start()
+        self._connections.append(client)
         self.callback(client.loop_stop)
         self.callback(client.disconnect)
         assert subscribed.wait(60)
         return client
+
+    def log_in(self, password):
+        for client in self._connections:
+            client.username_pw_set("app", password)
 
     def _on_events(self, payload):
         with self._lock:
@@ -110,7 +119,8 @@ class Client(contextlib.ExitStack):
 
 class Upgrade(unittest.TestCase):
     def setUp(self):
-        self.pis = self.enterContext(Pis(Path(os.environ["HYPS_SYSTEM"]), len(HOSTS)))
+        self.pis = self.enterContext(Pis(Path(os.environ["HYPS_SYSTEM"]), len(HOSTS) + 1))
+        *self.pis, self.stranger = self.pis
 
     def install_old_release(self, control_nodes):
         """The model `split` needs several workers. The jobs of `voted` wait for a stopped one."""
@@ -122,8 +132,29 @@ class Upgrade(unittest.TestCase):
         self.pis[0].ssh("hyps deploy shapes.onnx --name split --memory 4M && "
                         "hyps deploy shapes.onnx --name voted --replicas 4 --quorum 4 --no-wait")
 
-    def check_upgrade(self, control_nodes):
+    def absent_subscriber(self, *options):
+        """Returns the jobs whose results it gets within five seconds."""
+        done = subprocess.run(
+            ["mosquitto_sub", "-h", "pi1", "-p", str(PORT), "-t", "hyps/split/output", "-q", "1",
+             "-c", "-i", "absent", "-W", "5", *options], capture_output=True, text=True)
+        return {json.loads(line)["job"] for line in done.stdout.splitlines()}
+
+    def interrupt_upgrade(self):
+        """Lets one run fail before it replaces a container, and another one after."""
+        for obstacle, text in ((self.pis[0].root / "etc/hyps/certs", "Issue the certificates"),
+                               (self.pis[3].root / "opt/hyps/compose.override.yaml", "Run comp")):
+            obstacle.write_text("[")
+            said = cluster_sh("up", f"{OPTION}={NEW}", *HOSTS, code=1)
+            self.assertIn(text, said.rpartition("TASK [")[2])
+            obstacle.unlink()
+
+    def check_upgrade(self, control_nodes, *options, is_interrupted=False):
         self.install_old_release(control_nodes)
+        self.assertIn("MQTT with no password",
+                      try_ports(self.stranger, self.pis[:1])[self.pis[0].address][str(PORT)])
+        self.pis[0].ssh("hyps key add early")
+        jobs_before = ask(self.pis[0], "status")["jobs_done"]
+        self.assertEqual(self.absent_subscriber(), set())
         client = self.enterContext(Client(self.pis[:control_nodes]))
         for _ in range(WAITING_JOBS):
             client.publish("voted")
@@ -134,8 +165,13 @@ class Upgrade(unittest.TestCase):
             client.wait_for_results(20)
             self.assertLessEqual(waiting, client.unanswered_jobs())
             since = time.monotonic()
-            cluster_sh("up", f"{OPTION}={NEW}", *HOSTS)
+            if is_interrupted:
+                self.interrupt_upgrade()
+            report = cluster_sh("up", f"{OPTION}={NEW}", *options, *HOSTS)
             duration = time.monotonic() - since
+            print(report[report.index("PLAY RECAP"):])
+            if "--anonymous" not in options:
+                client.log_in(password_in(report))
             client.wait_for_results(20)
         # An image that only the old broker had is not accepted, and may never get a result.
         with contextlib.suppress(AssertionError):
@@ -156,8 +192,12 @@ class Upgrade(unittest.TestCase):
         status = ask(self.pis[0], "status")
         self.assertEqual((status["release"], status["workers_online"]), (VERSION, len(HOSTS)))
         self.assertEqual((status["jobs_waiting"], status["jobs_failed"]), (0, 0))
-        # This would notice a job whose event was missed. The installation classified one image.
-        self.assertEqual(status["jobs_done"], len(client.results) + 1)
+        # This would notice a job whose event was missed.
+        self.assertEqual(status["jobs_done"], len(client.results) + jobs_before)
+        self.assertIn("the key early", report)
+        missed = set(client.results) - waiting
+        wait_until(lambda: missed.difference_update(self.absent_subscriber(
+            "-u", "app", "-P", password_in(report))) or not missed, "the waiting results")
         if control_nodes == 3:
             self.assertTrue(status["control"]["survives_failure"])
         for pi in self.pis:
@@ -166,10 +206,31 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(len(pi.ssh("docker image ls --quiet").split()), 1)
 
     def test_one_control_node(self):
-        self.check_upgrade(1)
+        self.check_upgrade(1, "--anonymous")
+        self.assertNotIn("was open", cluster_sh("up", "--no-anonymous", *HOSTS))
+        assert_strangers_get_nothing(self, self.stranger, self.pis,
+                                     [PORT, 8080, 8883, 9184, 32168])
 
     def test_three_control_nodes(self):
-        self.check_upgrade(3)
+        self.check_upgrade(3, is_interrupted=not IS_PACKAGE)
+        assert_strangers_get_nothing(self, self.stranger, self.pis,
+                                     [PORT, 2390, 2391, 2392, 8080, 8883, 9184, 32168])
+
+    def test_a_secured_cluster_keeps_its_certificates(self):
+        cluster_sh("up", "--secure", "--control-nodes", 3, "--open", "pi4", f"{OPTION}={OLD}",
+                   *HOSTS, clone=Path(os.environ["HYPS_OLD_CLONE"]))
+        self.pis[0].ssh("sudo hyps certs issue alice && sudo hyps certs issue bob && "
+                        "sudo hyps certs revoke bob")
+        report = cluster_sh("up", f"{OPTION}={NEW}", *HOSTS)
+        self.assertIn("survives the loss", report)
+        self.assertEqual(refusal(connection_in(report)), "")
+        self.assertEqual(ask(self.pis[0], "status")["workers_online"], len(HOSTS))
+        for pi, name in itertools.product(self.pis[:3], ["alice", "bob"]):
+            own = self.pis[0].root / "etc/hyps/certs" / name
+            said = refusal(["-h", pi.address, "-p", "8883", "-i", f"hyps-{name}", "--cafile",
+                            own / "ca.crt", "--cert", own / f"{name}.crt", "--key",
+                            own / f"{name}.key"])
+            self.assertEqual(bool(said), name == "bob", said)
 
 
 if __name__ == "__main__":
