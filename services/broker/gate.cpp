@@ -5,6 +5,13 @@
 #include "common/cluster/messaging/topics.hpp"
 
 namespace hyps::broker {
+namespace {
+
+bool is_query(const std::string& topic) {
+  return topic == bus::kQueries || (topic.starts_with("hyps/c/") && topic.ends_with("/out"));
+}
+
+}  // namespace
 
 std::vector<std::string> Gate::set_policy(certs::Policy policy) {
   if (policy == policy_) return {};
@@ -51,9 +58,13 @@ std::optional<std::string> Gate::admit(const Client& client, const Credentials& 
   return user;
 }
 
-void Gate::leave(const Client& client) {
+bool Gate::is_connected(const Client& client) const {
   const auto visit = visits_.find(client.id);
-  if (visit != visits_.end() && visit->second.connection == client.connection) visits_.erase(visit);
+  return visit != visits_.end() && visit->second.connection == client.connection;
+}
+
+void Gate::leave(const Client& client) {
+  if (is_connected(client)) visits_.erase(std::string(client.id));
 }
 
 // Every connection has a user. A session without one is from the time when the cluster was open.
@@ -63,8 +74,10 @@ const bus::Permissions* Gate::permissions_of(std::string_view user) const {
   return user.empty() ? &of_any_client_ : nullptr;
 }
 
-bool Gate::may_write(std::string_view user, const std::string& topic) const {
-  const bus::Permissions* permissions = permissions_of(user);
+bool Gate::may_write(const Client& client, const std::string& topic) const {
+  // Mosquitto does not let a plugin stamp a last will.
+  if (!is_connected(client) && (is_query(topic) || bus::parse_input_topic(topic))) return false;
+  const bus::Permissions* permissions = permissions_of(client.user);
   return permissions != nullptr && permissions->may_write(bus::classify(topic, policy_));
 }
 
@@ -81,10 +94,8 @@ std::optional<std::pair<std::string, std::string>> Gate::stamp(std::string_view 
   if (bus::parse_input_topic(message.topic)) return {{bus::kSenderProperty, holder.name}};
   const bool is_public = holder.role == "user" || holder.role == "home-assistant" ||
                          of_any_client_.may_read(bus::classify(message.response_topic, policy_));
-  if (message.response_topic.empty() || !is_public) return {};
-  const bool is_query = message.topic == bus::kQueries || bus::peer_of_outbox(message.topic);
-  return is_query ? std::optional(std::pair<std::string, std::string>(bus::kPublicProperty, "1"))
-                  : std::nullopt;
+  if (message.response_topic.empty() || !is_public || !is_query(message.topic)) return {};
+  return {{bus::kPublicProperty, "1"}};
 }
 
 }  // namespace hyps::broker

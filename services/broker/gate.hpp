@@ -30,7 +30,7 @@ class Gate {
                                    std::string_view keeper);
   void leave(const Client& client);
 
-  [[nodiscard]] bool may_write(std::string_view user, const std::string& topic) const;
+  [[nodiscard]] bool may_write(const Client& client, const std::string& topic) const;
   [[nodiscard]] bool may_read(std::string_view user, const std::string& topic) const;
   // The user property that tells the hub about the message's sender, if it needs one.
   [[nodiscard]] std::optional<std::pair<std::string, std::string>> stamp(
@@ -46,6 +46,7 @@ class Gate {
   [[nodiscard]] std::optional<std::string> identify(const Credentials& credentials) const;
   [[nodiscard]] bool may_take(const std::string& user, std::string_view id,
                               std::string_view keeper) const;
+  [[nodiscard]] bool is_connected(const Client& client) const;
   [[nodiscard]] const bus::Permissions* permissions_of(std::string_view user) const;
 
   certs::Policy policy_;

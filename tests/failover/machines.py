@@ -2,6 +2,7 @@
 import fcntl
 import json
 import os
+import shutil
 import signal
 import struct
 import subprocess
@@ -89,6 +90,7 @@ class Machine:
                     **self.settings.get(service, {}), **settings}
         options = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
         self.spawn(service, BIN / f"hyps-{service}", *options,
+                   HYPS_SESSIONS_FOLDER=str(self.disk / "broker"),
                    **(self.site.hub_environment if service == "hub" else {}))
 
     def start(self):
@@ -97,7 +99,9 @@ class Machine:
             if name in self.processes and self.processes[name].poll() is None:
                 continue
             if name == "broker":
-                self.spawn(name, BIN / "hyps-gateway", "--launch-broker", self.site.broker_settings,
+                closed = self.site.folder / f"{self.name}-certs/mosquitto.conf"
+                self.spawn(name, BIN / "hyps-gateway", "--launch-broker",
+                           closed if self.site.certs else self.site.broker_settings,
                            self.site.folder / f"{self.name}-run", "mosquitto",
                            HYPS_SESSIONS_FOLDER=str(self.disk / "broker"))
             else:
@@ -189,12 +193,36 @@ class Site:
         self.cli_environment = {}
         self.credentials = lambda machine, service: {}
         self.broker_settings = self.folder / "mosquitto.conf"
-        settings = (ROOT / "deploy/mosquitto.conf").read_text()
-        self.broker_settings.write_text("user root\n" + settings[:settings.index("listener 8080")])
+        settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
+        self.broker_settings.write_text("user root\n" + settings.replace("1883", "1883 0.0.0.0"))
+        self.certs, self.login = None, None
         self.machines = [Machine(self, number) for number in (1, 2, 3)]
         self.broker = ",".join(f"{machine.address}:1883" for machine in self.machines)
         for machine in self.machines[1:]:
             machine.join = self.broker
+
+    def close_to_strangers(self, passwords="plain"):
+        """Closes the cluster, as an installation does. Only the first machine has the key."""
+        self.certs = self.folder / "c1-certs"
+        self.hyps("certs", "init", "--folder", self.certs, "--passwords", passwords,
+                  "--broker-settings", self.broker_settings)
+        for machine in self.machines:
+            self.hyps("certs", "issue", machine.name, "--as", "worker", "--folder", self.certs)
+        for machine in self.machines[1:]:
+            copy = shutil.copytree(self.certs, self.folder / f"{machine.name}-certs",
+                                   ignore=shutil.ignore_patterns("ca.key", "*.json"))
+            self.hyps("certs", "upgrade", "--folder", copy)
+            machine.join = machine.join.replace("1883", "8883")
+
+        def credentials(machine, service):
+            name = machine.name if service == "worker" else service
+            return {"broker_port": 8883,
+                    "broker_certificate": self.folder / f"{machine.name}-certs/{name}/{name}.crt"}
+        self.credentials = credentials
+        self.cli_environment = {"HYPS_BROKER_CERTIFICATE": f"{self.certs}/operator/operator.crt"}
+        self.broker = "mqtts://" + self.broker.replace("1883", "8883")
+        passwords = json.loads((self.certs / "passwords.json").read_text())
+        self.login = "app", passwords["app"]["password"]
 
     def __enter__(self):
         return self

@@ -167,26 +167,28 @@ class Operation(unittest.TestCase):
             self.assertIn(" star ", site.hyps("infer", STAR,
                                               broker=f"{others[1].address}:1883").stdout)
 
-    def secure(self, site):
-        certs = site.folder / "certs"
-        site.hyps("certs", "init", "--folder", certs)
-        for machine in site.machines:
-            site.hyps("certs", "issue", machine.name, "--as", "worker", "--folder", certs)
-        tls = (f"cafile {certs}/ca.crt\ncertfile {certs}/broker/broker.crt\n"
-               f"keyfile {certs}/broker/broker.key\nrequire_certificate true\n"
-               "use_identity_as_username true\n")
-        site.broker_settings.write_text(
-            f"user root\nset_tcp_nodelay true\nacl_file {certs}/acl\n"
-            f"listener 1883\n{tls}use_username_as_clientid true\nlistener 8883\n{tls}")
+    def test_a_password_reaches_every_control_node_and_follows_the_leader(self):
+        with Site(("hub", "manager", "worker")) as site:
+            site.close_to_strangers()
+            site.machines[0].start()
+            leader = site.heal()[0]
+            site.deploy()
+            added = site.hyps("access", "add", "door", "--folder", site.certs, "-o", "json")
+            login = "door", json.loads(added.stdout)["password"]
 
-        def credentials(machine, service):
-            name = machine.name if service == "worker" else service
-            return {"broker_certificate": certs / name / f"{name}.crt",
-                    "broker_sealing": "required"}
-        site.credentials = credentials
-        site.cli_environment = {"HYPS_BROKER_CERTIFICATE": str(certs / "operator/operator.crt")}
-        site.broker = f"mqtts://{site.machines[0].address}:8883"
-        return certs
+            def admitted():
+                return [subprocess.run(["mosquitto_pub", "-h", machine.address, "-t", "hello", "-n",
+                                        "-u", login[0], "-P", login[1]],
+                                       capture_output=True).returncode == 0
+                        for machine in site.machines]
+            wait_until(lambda: all(admitted()), "the password")
+            with hyps.Cluster(f"{leader.address}:1883", *login) as cluster:
+                cluster.infer(STAR, "shapes")
+                leader.kill()
+                self.assertEqual(cluster.infer(STAR, "shapes")["top"][0]["label"], "star")
+            site.heal()
+            site.hyps("access", "revoke", "door", "--folder", site.certs)
+            wait_until(lambda: not any(admitted()), "the revocation")
 
     def expect_closed(self, machine, certs):
         for name in "c1", "operator", "hub":
@@ -204,7 +206,8 @@ class Operation(unittest.TestCase):
 
     def test_certificates_encryption_backups_and_the_way_back(self):
         with Site(("hub", "manager", "worker")) as site:
-            certs = self.secure(site)
+            site.close_to_strangers("tls")
+            site.broker = site.broker.partition(",")[0]
             key = site.folder / "store.key"
             key.write_bytes(os.urandom(32))
             key.chmod(0o600)
@@ -220,7 +223,7 @@ class Operation(unittest.TestCase):
             third.kill()
             third.settings["hub"]["store_key_file"] = key
             site.heal()
-            self.expect_closed(first, certs)
+            self.expect_closed(first, site.certs)
             first.kill()
             done = json.loads(site.hyps("infer", STAR, "-o", "json").stdout)
             site.hyps("backup", "one")

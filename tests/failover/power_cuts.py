@@ -23,9 +23,9 @@ class Trial(contextlib.ExitStack):
         # With one broker, the subscriber relies on its session, and subscribes only once.
         self.subscriber = self.enter_context(contextlib.closing(Subscriber(
             (host, 1883), version=options.mqtt, keepalive=options.keepalive,
-            once=host != FLOATING)))
+            once=host != FLOATING, login=site.login)))
         self.publisher = self.enter_context(contextlib.closing(
-            Publisher((host, 1883), options.keepalive)))
+            Publisher((host, 1883), options.keepalive, login=site.login)))
         wait_until(lambda: site.status().get("broker", {}).get("subscribers"), "the session")
         time.sleep(1)
 
@@ -70,7 +70,7 @@ class Trial(contextlib.ExitStack):
 
 def start_single_hub(site):
     first, *others = site.machines
-    site.broker = f"{first.address}:1883"
+    site.broker = site.broker.partition(",")[0]
     first.start()
     for machine in others:
         machine.start_service("worker", broker_host=first.address)
@@ -199,6 +199,7 @@ def main():
     print("| Trial | Images | Missing | Unsynced | Twice | Second jobs |\n" + "|---" * 6 + "|")
     for name in options.trials or (QUICK if options.quick else trials):
         with Site() as site:
+            site.close_to_strangers()
             counts = trials[name](site, options)
         age = " (up to {oldest_unsynced_s} s old)" if counts["unsynced"] else ""
         print(("| {name} | {images:,} | {missing} | {unsynced}" + age +

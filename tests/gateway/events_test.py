@@ -1,6 +1,5 @@
 """Camera events: live, in the history and from files."""
 import json
-import signal
 import subprocess
 import sys
 import unittest
@@ -121,37 +120,3 @@ class Events(unittest.TestCase):
         self.assertEqual(self.history(), stored)
         with hyps.Cluster(f"127.0.0.1:{self.site.port}") as cluster:
             self.assertEqual(cluster.events(timeout=60), stored)
-
-    def test_an_earlier_access_list_is_reported_until_it_is_upgraded(self):
-        site = self.site
-        current = site.hyps("certs", "acl", "admin=hub", "gateway=gateway", "guest=guest")
-        earlier = "".join(row for row in current.splitlines(True) if "camera/+/events" not in row)
-        (site.home / "acl").write_text(earlier)
-        (site.home / "passwords").touch(0o600)
-        for user in "admin", "gateway", "guest":
-            subprocess.run(["mosquitto_passwd", "-b", site.home / "passwords", user, "pw"])
-        site.environment.update(HYPS_BROKER_USERNAME="admin", HYPS_BROKER_PASSWORD="pw")
-        site.broker("broker", site.port,
-                    "allow_anonymous false\nacl_file acl\npassword_file passwords\n")
-        site.service("hub", metrics_port=0)
-        site.service("manager")
-        site.service("worker", zone="safe", memory="64M", threads=1)
-        site.service("gateway", http_port=0, broker_username="gateway")
-        site.hyps("deploy", ROOT / "models/shapes.onnx")
-        webcam = start_webcam(site)
-        webcam.image = (ROOT / "models/images/star.jpg").read_bytes()
-        site.hyps("camera", "add", "door", webcam.url + "/stream")
-        eventually(lambda: "blocks hyps/camera/+/events" in site.json("get", "status")["problem"])
-        self.assertRegex(site.hyps("get", "events", HYPS_BROKER_USERNAME="guest"), "enter +star")
-        self.assertIn("'strar'", site.hyps("get", "events", "--label", "strar", code=3,
-                                           HYPS_BROKER_USERNAME="guest"))
-
-        (site.home / "acl").chmod(0o600)
-        self.assertIn("is upgraded", site.hyps("certs", "upgrade", "--folder", "."))
-        self.assertIn("is up to date", site.hyps("certs", "upgrade", "--folder", "."))
-        self.assertEqual((site.home / "acl").read_text(), current)
-        self.assertEqual((site.home / "acl").stat().st_mode & 0o777, 0o600)
-        site.processes["broker"].send_signal(signal.SIGHUP)
-        eventually(lambda: "Reloading" in site.log("broker"))
-        webcam.image = jpeg()
-        eventually(lambda: site.json("get", "status")["problem"] == "")

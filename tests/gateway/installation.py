@@ -165,9 +165,10 @@ class Installation(contextlib.ExitStack):
 
     def curl(self, path, *options):
         (self.home / "in.jpg").write_bytes(jpeg())
-        url = f"http{'s' if self.tls else ''}://127.0.0.1:{self.http_port}{path}"
-        return json.loads(subprocess.check_output(["curl", "-sS", *options, url], cwd=self.home,
-                                                  env=self.environment))
+        scheme = "https" if isinstance(self.connect(), http.client.HTTPSConnection) else "http"
+        url = f"{scheme}://127.0.0.1:{self.http_port}"
+        return json.loads(subprocess.check_output(["curl", "-sS", *options, url + path],
+                                                  cwd=self.home, env=self.environment))
 
     def subscribe(self, topic, port=None):
         return self.enter_context(contextlib.closing(Subscriber(port or self.port, topic)))

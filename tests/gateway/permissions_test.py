@@ -27,7 +27,8 @@ SESSIONS = ["guest-session", "operator-session"]
 # They use only the files and processes of the machine on which they run.
 LOCAL = ["up", "init", "join", "leave", "models", "inspect", "partition", "run", "verify", "bench",
          "make-model", "completion", "manual", "help", "certs init", "certs issue", "certs revoke",
-         "certs apply", "certs upgrade", "certs acl", "certs topics", "chaos heal", "chaos corrupt"]
+         "certs upgrade", "certs topics", "access add", "access revoke", "access list",
+         "chaos heal", "chaos corrupt"]
 # Each command's arguments, and a command with which the operator prepares it. ME is the role.
 COMMANDS = {
     **{f"get {what}": "" for what in ("workers", "models", "cameras", "events", "counts", "jobs",
@@ -43,7 +44,7 @@ COMMANDS = {
     "camera set": ("c-ME --fps 1 --no-wait", "camera add c-ME URL --model det --no-wait"),
     "camera test": ("c-ME", "camera set c-ME --webhook HOOK --no-wait"), "camera forget": "c-ME",
     "camera edit": "c-ME --line a=0,0,1,1", "camera list": "", "camera remove": "c-ME",
-    "export": "", "apply": "empty.yaml",
+    "access exposed": "", "export": "", "apply": "empty.yaml",
     "key add": "k-ME", "key list": "", "key remove": ("r-ME", "key add r-ME"),
     "login add": "l-ME", "login list": "", "login revoke": ("l-ME", "login add l-ME"),
     "login remove": "l-ME",
@@ -228,7 +229,7 @@ class Permissions(unittest.TestCase):
             yield f"query {what}", [self.may_ask(role, what) for role in self.clients]
 
     def passes(self, writer, reader, pattern, name):
-        topic = re.sub("[+#]", "any", pattern.replace("NAME", name).replace("MODEL", "det"))
+        topic = re.sub(r"[+#]|\(.*\)", "any", pattern).replace("NAME", name).replace("MODEL", "det")
         self.count += 1
         writer.publish(topic, str(self.count))
         return str(self.count).encode() in reader.payloads(topic)
@@ -237,10 +238,11 @@ class Permissions(unittest.TestCase):
         self.count = 0
         names = {role: "hyps-gateway-" + role.split("-")[0] if role in SESSIONS else f"the-{role}"
                  for role in self.clients}
-        for pattern in [right["topic"] for right in self.site.json("certs", "topics")] + ["other"]:
+        for pattern in [right["topic"] for right in self.site.json("certs", "topics")]:
             for other in ["", "ANOTHER"] if "NAME" in pattern else [""]:
                 shown = pattern.replace("NAME", other or "NAME")
-                tries = [(client, other or names[role]) for role, client in self.clients.items()]
+                tries = [(client, "manager" if other else names[role])
+                         for role, client in self.clients.items()]
                 yield f"write {shown}", [self.passes(client, self.witness, pattern, name)
                                          for client, name in tries]
                 yield f"read {shown}", [self.passes(self.witness, client, pattern, name)

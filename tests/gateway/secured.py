@@ -1,5 +1,6 @@
 """A cluster with the certificates and the broker's settings that `hyps certs init` makes."""
 import contextlib
+import http.client
 import json
 import os
 import queue
@@ -18,7 +19,8 @@ from installation import BIN, ROOT, Installation, Subscriber, eventually, free_p
 class SecuredInstallation(Installation):
     def __init__(self, *options):
         super().__init__()
-        self.users_port, self.certs = free_port(), self.home / "certs"
+        self.users_port, self.password_port = free_port(), free_port()
+        self.certs = self.home / "certs"
         self.hyps("certs", "init", "--folder", self.certs, *options,
                   "--broker-settings", ROOT / "deploy/mosquitto.conf")
         for name in "w1", "w2":
@@ -30,6 +32,13 @@ class SecuredInstallation(Installation):
     def issue(self, name, role, *options, code=0):
         return self.hyps("certs", "issue", name, "--as", role, *options, "--folder", self.certs,
                          code=code)
+
+    def access(self, *words, code=0):
+        return self.hyps("access", *words, "--folder", self.certs, "--host", "127.0.0.1", "--port",
+                         str(self.password_port), "--http-port", str(self.http_port), code=code)
+
+    def password(self, name, *options):
+        return json.loads(self.access("add", name, *options, "-o", "json"))["password"]
 
     def certificate(self, name):
         return {"HYPS_BROKER_CERTIFICATE": str(self.certs / name / f"{name}.crt")}
@@ -44,7 +53,8 @@ class SecuredInstallation(Installation):
     def broker(self, name, port, more=""):
         if name != "broker":
             return super().broker(name, port, more)
-        ports = {"1883": self.port, "8883": self.users_port, "8080": self.websocket_port}
+        ports = {"1883": self.password_port if self.port == self.users_port else self.port,
+                 "8883": self.users_port, "8884": self.password_port, "8080": self.websocket_port}
         settings = re.sub(r"(?m)^listener (\d+).*",
                           lambda old: f"listener {ports[old[1]]} 127.0.0.1",
                           (self.certs / "mosquitto.conf").read_text())
@@ -96,6 +106,27 @@ class SecuredInstallation(Installation):
         if "password" in login:
             client.username_pw_set(login["name"], login["password"])
         return self.enter_context(contextlib.closing(Client(client, self.http_port)))
+
+
+class ClosedInstallation(SecuredInstallation):
+    """The default: services have certificates, and clients and browsers need no TLS."""
+
+    def __init__(self, *options):
+        super().__init__("--passwords", "plain", *options)
+        self.port = self.users_port
+
+    def start(self, *arguments, **gateway):
+        return Installation.start(self, *arguments, users_port=self.users_port, **gateway)
+
+    def connect(self):
+        return http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=60)
+
+    def log_in_as(self, name):
+        """Connects with a password, which the name gets if it has none."""
+        client = mqtt.Client(protocol=mqtt.MQTTv5)
+        if name != "anonymous":
+            client.username_pw_set(name, self.password(name))
+        return self.enter_context(contextlib.closing(Client(client, self.password_port)))
 
 
 class Client:

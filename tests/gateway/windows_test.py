@@ -1,13 +1,13 @@
 """Cameras and clients of models with windows and second models."""
 import json
-import subprocess
 import sys
 import unittest
 
 import numpy as np
 
 from crossings import CLIP
-from installation import ROOT, Installation, eventually, jpeg, save_detector
+from installation import ROOT, Installation, eventually, jpeg
+from secured import ClosedInstallation
 from sources import start_webcam
 
 sys.path.insert(0, str(ROOT / "deploy/clients/python"))
@@ -72,25 +72,11 @@ class Windows(unittest.TestCase):
         self.assertEqual(fixed.until(state="done")["picture"]["width"], 1280)
 
     def test_clients_get_the_second_model_only_through_the_first(self):
-        site = self.site
-        users = "admin=hub", "gateway=gateway", "bob=user:det"
-        (site.home / "acl").write_text(site.hyps("certs", "acl", *users))
-        (site.home / "passwords").touch(0o600)
-        for user in "admin", "gateway", "bob":
-            subprocess.run(["mosquitto_passwd", "-b", site.home / "passwords", user, "pw"],
-                           check=True)
-        site.environment.update(HYPS_BROKER_USERNAME="admin", HYPS_BROKER_PASSWORD="pw")
-        site.broker("broker", site.port,
-                    "allow_anonymous false\nacl_file acl\npassword_file passwords\n")
-        site.service("hub", metrics_port=0)
-        site.service("manager")
-        site.service("worker", zone="safe", memory="64M", threads=1)
-        site.service("gateway", http_port=site.http_port, broker_username="gateway")
-        save_detector(site.home / "det.onnx")
+        site = self.enterContext(ClosedInstallation()).start()
         site.hyps("deploy", ROOT / "models/shapes.onnx")
         site.hyps("deploy", "det.onnx", "--then", "shapes:sofa")
 
-        key = site.hyps("key", "add", "bob", "--model", "det").strip()
+        key = site.password("bob", "--model", "det")
         header = {"X-API-Key": key}
         eventually(lambda: site.call("/v2/models/det/ready", None, header)[0] == 200)
         _, result = site.call("/v1/models/det/infer", jpeg(), header)
@@ -107,7 +93,7 @@ class Windows(unittest.TestCase):
         for path in "/v1/models/shapes/infer", "/v2/models/shapes/infer":
             self.assertEqual(site.call(path, jpeg(), header)[0], 403)
 
-        with hyps.Cluster(f"127.0.0.1:{site.port}", "bob", "pw") as cluster:
+        with hyps.Cluster(f"127.0.0.1:{site.password_port}", "bob", key) as cluster:
             self.assertEqual(cluster.infer(jpeg(), "det")["detections"], result["detections"])
             with self.assertRaisesRegex(hyps.HypsError, "may not use the model 'shapes'"):
                 cluster.infer(jpeg(), "shapes")

@@ -167,7 +167,7 @@ class WithABrokerOnly(unittest.TestCase):
             passwords.touch(mode=0o600)
             rights = Path(name) / "rights"
             rights.write_text("user hub\ntopic readwrite hyps/#\n"
-                              "user me\ntopic write hyps/query\ntopic write hyps/+/input/me\n"
+                              "user me\ntopic write hyps/query\ntopic write hyps/+/input\n"
                               "pattern read hyps/c/%u/#\n")
             for user in ("hub", "me"):
                 subprocess.run(["mosquitto_passwd", "-b", passwords, user, "secret"], check=True)

@@ -1,6 +1,8 @@
 """Roles, certificates and missed results, in a cluster whose broker requires certificates."""
 
+import json
 import os
+import shutil
 import socket
 import ssl
 import subprocess
@@ -28,7 +30,8 @@ def run(*command):
 class WithAnAuthority(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hyps-python-")))
-        self.certs("init", "--broker-settings", ROOT / "deploy/mosquitto.conf")
+        self.certs("init", "--passwords", "tls",
+                   "--broker-settings", ROOT / "deploy/mosquitto.conf")
 
     def certs(self, *words, prefix=()):
         run(*prefix, BIN / "hyps", "certs", *words, "--folder", self.folder)
@@ -69,9 +72,6 @@ class Certificates(WithAnAuthority):
         self.verify("broker", authority="old.crt")
         self.verify("hub")
 
-    def test_the_password_file_is_private(self):
-        self.assertEqual((self.folder / "passwords").stat().st_mode & 0o777, 0o640)
-
 
 class SecureCluster(WithAnAuthority):
     def setUp(self):
@@ -79,11 +79,12 @@ class SecureCluster(WithAnAuthority):
         for words in (["worker"], ["alice"], ["guest"], ["gone"], ["bob", "--model", "cars"]):
             self.certs("issue", *words)
         self.certs("revoke", "gone")
-        self.services, self.people = free_port(), free_port()
+        self.services, self.people, self.clients = free_port(), free_port(), free_port()
         self.settings = self.folder / "mosquitto.conf"
         text = self.settings.read_text().partition("listener 8080")[0]
         text = text.replace("listener 1883", f"listener {self.services} 127.0.0.1")
         text = text.replace("listener 8883", f"listener {self.people} 127.0.0.1")
+        text = text.replace("listener 8884", f"listener {self.clients} 127.0.0.1")
         self.settings.write_text(text + "user root\n")
         self.start_broker_and_hub()
         self.start_service("manager", "--settle-ms", "100")
@@ -128,6 +129,15 @@ class SecureCluster(WithAnAuthority):
         self.assertEqual(len({result["job"] for result in missed}), 30)
         self.assertEqual(alice.infer(STAR, "shapes"), next(results))
 
+    def test_a_password_needs_only_the_authority(self):
+        password = json.loads((self.folder / "passwords.json").read_text())["app"]["password"]
+        with mock.patch.dict(os.environ, HYPS_BROKER_AUTHORITY=str(self.folder / "ca.crt"),
+                             HYPS_BROKER=f"mqtts://127.0.0.1:{self.clients}",
+                             HYPS_BROKER_USERNAME="app", HYPS_BROKER_PASSWORD=password):
+            self.assertIn("star", run(BIN / "hyps", "infer", STAR))
+            with hyps.Cluster() as cluster:
+                self.assertEqual(cluster.infer(STAR, "shapes")["state"], "done")
+
     def test_errors_name_their_cause(self):
         with self.assertRaisesRegex(hyps.HypsError, "has been revoked"):
             self.connect("gone")
@@ -142,8 +152,11 @@ class SecureCluster(WithAnAuthority):
     def test_a_failed_tls_write_is_a_lost_connection(self):
         # A broker that rejects a certificate may close the connection before the first write.
         broken = mock.patch.object(ssl.SSLSocket, "send", side_effect=ssl.SSLEOFError("EOF"))
-        with broken, self.assertRaisesRegex(hyps.HypsError, "has been revoked"):
-            self.connect("gone")
+        run(BIN / "hyps", "certs", "init", "--folder", self.folder / "foreign")
+        shutil.copytree(self.folder / "foreign/operator", self.folder / "operator",
+                        dirs_exist_ok=True, ignore=shutil.ignore_patterns("ca.crt"))
+        with broken, self.assertRaisesRegex(hyps.HypsError, "another cluster's authority"):
+            self.connect("operator")
         guest = self.connect("guest")
         with broken, self.assertRaisesRegex(hyps.HypsError, "within 0.5 s"):
             guest.query("workers", timeout=0.5)

@@ -18,7 +18,7 @@ class Subscriber:
     """It has a persistent session. With `once`, it relies on that, and never subscribes again."""
 
     def __init__(self, address, topic="hyps/shapes/output", version=3, keepalive=60, tls=None,
-                 name=None, once=False, persistent=True):
+                 name=None, once=False, persistent=True, login=None):
         self.address, self.keepalive, self.version = address, keepalive, version
         self.topic, self.once, self.persistent = topic, once, persistent
         self.outcomes, self.resumed, self.subscribed = [], [], threading.Event()
@@ -29,6 +29,8 @@ class Subscriber:
                        else mqtt.Client(name, clean_session=not persistent))
         if tls:
             self.client.tls_set_context(tls)
+        if login:
+            self.client.username_pw_set(*login)
         self.client.on_connect, self.client.on_message = self.on_connect, self.on_message
         self.client.on_subscribe = lambda *_: self.subscribed.set()
         self.connect()
@@ -67,11 +69,13 @@ class Subscriber:
 class Publisher:
     """Bytes after the end of each JPEG make its digest unique."""
 
-    def __init__(self, address, keepalive=60, tls=None):
+    def __init__(self, address, keepalive=60, tls=None, login=None):
         self.labels, self.digests, self.times = {}, [], []
         self.client = mqtt.Client(f"hyps-{uuid.uuid4().hex[:8]}")
         if tls:
             self.client.tls_set_context(tls)
+        if login:
+            self.client.username_pw_set(*login)
         self.client.on_publish = lambda _client, _data, mid: self.times.append((mid, time.time()))
         self.client.connect(*address, keepalive)
         self.client.loop_start()

@@ -113,11 +113,10 @@ class Open(Case):
 class Secured(Case):
     def test_an_upgrade_of_the_certificates_adds_the_session(self):
         site = self.enterContext(SecuredInstallation())
-        identities, acl = site.certs / "identities.json", site.certs / "acl"
+        identities = site.certs / "identities.json"
         old = json.loads(identities.read_text())
         old["identities"]["hub"]["connections"].remove("inputs")
         identities.write_text(json.dumps(old))
-        acl.write_text(re.sub("user hub@inputs\n.*\n", "", acl.read_text()))
         (site.certs / "hub/hub-inputs.crt").unlink()
         key = (site.certs / "hub/hub.key").read_bytes()
         start(site).hyps("deploy", SHAPES)
@@ -126,8 +125,8 @@ class Secured(Case):
 
         site.hyps("certs", "upgrade", "--folder", site.certs)
         self.assertEqual((site.certs / "hub/hub.key").read_bytes(), key)
-        site.restart("hub")  # The broker still has the old access list.
-        eventually(lambda: "hyps certs upgrade" in site.hyps("get", "status"))
+        site.restart("hub")
+        eventually(lambda: "hyps certs upgrade" not in site.hyps("get", "status"))
         self.expect_done(site, 1)
 
         for restarts_broker, done in (True, 7), (False, 13):

@@ -205,26 +205,28 @@ class Sessions(Case):
 class Rights(Case):
     def test_a_restored_session_gets_only_what_its_certificate_may_read(self):
         site = self.enterContext(SecuredInstallation())
-        site.issue("alice", "user", "--model", "shapes")
+        for name in "alice", "carol":
+            site.issue(name, "user", "--model", "shapes")
         site.issue("bob", "user", "--model", "other")
         self.start(site).hyps("deploy", SHAPES, "--name", "other")
         alice, bob, shared = (self.subscribe(user, topic="hyps/+/output", name=name, once=True)
                               for user, name in (("alice", "hyps-a"), ("bob", "hyps-b"),
-                                                 ("alice", "hyps-shared")))
+                                                 ("carol", "hyps-shared")))
         self.wait_until_kept(3)
         for one in alice, bob, shared:
             one.close()
         before = self.compute(3), self.compute(3, topic="hyps/other/input")
         self.restart_broker()
         after = self.compute(3), self.compute(3, topic="hyps/other/input")
-        thief = self.subscribe("bob", topic="hyps/+/output", name="hyps-shared")
+        site.hyps("certs", "revoke", "carol", "--folder", site.certs)
+        heir = self.subscribe("bob", topic="hyps/+/output", name="hyps-shared")
         alice.connect()
         bob.connect()
         last = self.compute(1), self.compute(1, topic="hyps/other/input")
         for one, index in (alice, 0), (bob, 1):
             self.expect(one, before[index] | after[index] | last[index])
-        self.expect(thief, last[1])
-        for one, model in (alice, "shapes"), (bob, "other"), (thief, "other"):
+        self.expect(heir, last[1])
+        for one, model in (alice, "shapes"), (bob, "other"), (heir, "other"):
             self.assertEqual({outcome["model"] for outcome in one.outcomes}, {model})
 
     def test_a_reload_can_add_and_remove_an_access_list(self):

@@ -19,17 +19,14 @@ class Certified {
     }
     return folder_.path() / name / (name + ".crt");
   }
-  void revoke(const std::string& name) {
-    if (!authority_.revoke(name).ok()) throw std::runtime_error("cannot revoke " + name);
-  }
   // Lines for a listener that takes nobody else.
   std::string broker_settings() {
     const std::filesystem::path own = of("broker", certs::kBroker);
     return fmt::format(
         "cafile {0}/ca.crt\ncertfile {0}/broker.crt\nkeyfile {0}/broker.key\n"
-        "crlfile {1}/revoked.crl\nrequire_certificate true\nuse_identity_as_username true\n"
+        "require_certificate true\nuse_identity_as_username true\n"
         "tls_version tlsv1.3\n",
-        own.parent_path().string(), folder_.path().string());
+        own.parent_path().string());
   }
   [[nodiscard]] const std::filesystem::path& folder() const { return folder_.path(); }
 

@@ -56,8 +56,8 @@ const std::vector<Right>& table() {
       {"hyps/v/NAME/in", kNobody, {"voter"}, "results to compare"},
       {"hyps/v/NAME/out", {"voter"}, kNobody, "votes"},
       {"hyps/worker/NAME/status", {"worker"}, {"worker"}, "online status"},
-      {"hyps/manager/NAME/status", {"manager"}, kNobody, "online status"},
-      {"hyps/voter/NAME/status", {"voter"}, kNobody, "online status"},
+      {"hyps/manager/NAME/status", {"manager"}, {"manager"}, "online status"},
+      {"hyps/voter/NAME/status", {"voter"}, {"voter"}, "online status"},
       {"hyps/gateway/NAME/status", {"gateway"}, kNobody, "online status"},
       {"hyps/gateway/+/status", kNobody, {"gateway"}, "online status"},
       {"hyps/gateway/NAME/beat", {"gateway"}, kNobody, "a gateway's heartbeats"},
@@ -127,7 +127,7 @@ std::string user_of_connection(const std::string& holder, const std::string& con
 std::string classify(const std::string& topic, const certs::Policy& policy) {
   const auto is_taken = [&](std::size_t at) {
     const std::string name = topic.substr(at, topic.find('/', at) - at);
-    return name.starts_with("hyps-") || policy.users.contains(name);
+    return name == "hyps-operator" || name == "hyps-guest" || policy.users.contains(name);
   };
   if (constexpr std::string_view kClients = "hyps/c/"; topic.starts_with(kClients))
     return is_taken(kClients.size()) || belongs_to_cluster(topic) ? topic : kFreeReplies;

@@ -98,7 +98,7 @@ int log_in(Plugin& plugin, mosquitto_evt_basic_auth& login) {
 }
 
 int check_write(const Gate& gate, const Client& client, const std::string& topic) {
-  if (gate.may_write(client.user, topic)) return MOSQ_ERR_SUCCESS;
+  if (gate.may_write(client, topic)) return MOSQ_ERR_SUCCESS;
   // MQTT 3.1.1 cannot refuse a message, and would acknowledge the image. This ends the connection.
   return !client.is_mqtt5 && bus::parse_input_topic(topic) ? MOSQ_ERR_AUTH : MOSQ_ERR_ACL_DENIED;
 }

@@ -101,9 +101,9 @@ Status check_models(const certs::Holder& holder) {
 // A certificate and a password with the same name are one user.
 Status check_same_user(const certs::Holder& known, const certs::Holder& added) {
   if (known.role == added.role && known.models == added.models) return {};
-  return invalid(fmt::format("{} is already a {}{}; revoke that first, or choose another name",
-                             added.name, known.role,
-                             known.role == added.role ? " with other models" : ""));
+  return invalid(
+      fmt::format("{} already has the role {}{}; revoke that first, or choose another name",
+                  added.name, known.role, known.role == added.role ? " with other models" : ""));
 }
 
 // Writes the policy with the folder's certificates and passwords, after `change` has had its say.

@@ -74,7 +74,6 @@ TEST_F(GuardedCluster, ErrorsNameTheirCauseAndAGuestMayLook) {
   for (const char* name : {"guest", "revoked"}) guarded_.issue(name);
   ASSERT_EQ(guarded_.certs({"revoke", "revoked"}).code, 0);
   ASSERT_TRUE(certs::Authority::open(guarded_.folder())->issue({"expired", "user"}, -1).ok());
-  guarded_.restart_broker();
   EXPECT_THAT(hyps("revoked", {"get", "workers"}).errors, HasSubstr("has been revoked"));
   EXPECT_THAT(hyps("expired", {"get", "workers"}).errors, HasSubstr("has expired"));
   EXPECT_THAT(hyps("guest", {"get", "workers"}).output, HasSubstr("worker-1"));
@@ -84,7 +83,7 @@ TEST_F(GuardedCluster, ErrorsNameTheirCauseAndAGuestMayLook) {
     EXPECT_THAT(hyps(name, {"infer", "--model", "shapes", star_}).errors,
                 HasSubstr(name + " may not use the model 'shapes'"));
   }
-  EXPECT_THAT(hyps("alice", {"infer", star_}).errors, HasSubstr("--model"));
+  EXPECT_THAT(hyps("bob", {"infer", star_}).errors, HasSubstr("--model"));
   std::filesystem::remove(guarded_.folder() / "alice/alice.key");
   EXPECT_THAT(hyps("alice", {"infer", star_}).errors, HasSubstr("alice.key"));
 }

@@ -57,7 +57,7 @@ class Guarded {
                                      "x",
                                      "-n",
                                      "-i",
-                                     "hyps-once",
+                                     "once-" + own.stem().string(),
                                      "-q",
                                      "1",
                                      "--insecure",

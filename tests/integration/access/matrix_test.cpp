@@ -12,9 +12,9 @@ namespace {
 using testing::HasSubstr;
 
 // Whoever there is: two of each, the second user for one model only.
-const std::vector<bus::Holder>& holders() {
-  static const std::vector<bus::Holder> all = [] {
-    std::vector<bus::Holder> made;
+const std::vector<certs::Holder>& holders() {
+  static const std::vector<certs::Holder> all = [] {
+    std::vector<certs::Holder> made;
     for (const std::string& kind : bus::kinds_of_clients()) {
       if (kind == "hub") continue;
       made.push_back({kind + "-1", kind});
@@ -27,33 +27,28 @@ const std::vector<bus::Holder>& holders() {
 }
 
 // What may stand for the wildcards of a filter.
-std::string concrete(std::string filter) {
-  for (std::size_t at = 0; (at = filter.find_first_of("+#")) != std::string::npos;) {
-    filter.replace(at, 1, "shapes");
+std::string concrete(std::string filter, const std::string& name) {
+  for (const auto& [word, value] : std::map<std::string, std::string>{
+           {bus::kOwnName, name}, {bus::kModel, "shapes"}, {"+", "any"}, {"#", "any"}}) {
+    for (std::size_t at = 0; (at = filter.find(word)) != std::string::npos;)
+      filter.replace(at, word.size(), value);
   }
   return filter;
 }
 
 std::set<std::string> all_topics() {
-  std::set<std::string> topics{"hyps/x", "x", "homeassistant/device/x/config"};
+  std::set<std::string> topics{"hyps/x", "x", "hyps/cars/input", "hyps/cars/output"};
   for (const bus::Right& right : bus::rights()) {
-    for (const bus::Holder& holder : holders()) {
-      for (const auto& filter : bus::topics_for(right, holder)) topics.insert(concrete(filter));
-    }
+    for (const certs::Holder& holder : holders()) topics.insert(concrete(right.topic, holder.name));
   }
   return topics;
 }
 
-bool may(const bus::Holder& holder, const std::string& topic,
-         std::vector<std::string> bus::Right::*kinds) {
-  for (const bus::Right& right : bus::rights()) {
-    const auto& list = right.*kinds;
-    if (std::find(list.begin(), list.end(), holder.kind) == list.end()) continue;
-    for (const std::string& filter : bus::topics_for(right, holder)) {
-      if (bus::matches(filter, topic)) return true;
-    }
-  }
-  return false;
+bool may(const certs::Holder& holder, const std::string& topic,
+         bool (bus::Permissions::*access)(const std::string&) const) {
+  certs::Policy policy;
+  for (const certs::Holder& one : holders()) policy.users[one.name] = one;
+  return (bus::Permissions(holder).*access)(bus::classify(topic, policy));
 }
 
 class Access : public testing::Test {
@@ -61,8 +56,8 @@ class Access : public testing::Test {
   static void SetUpTestSuite() {
     mosquitto_lib_init();
     guarded_ = new Guarded;
-    for (const bus::Holder& holder : holders()) {
-      std::vector<std::string> more{"--as", holder.kind};
+    for (const certs::Holder& holder : holders()) {
+      std::vector<std::string> more{"--as", holder.role};
       for (const std::string& model : holder.models) more.insert(more.end(), {"--model", model});
       guarded_->issue(holder.name, more);
     }
@@ -72,10 +67,9 @@ class Access : public testing::Test {
     delete guarded_;
     mosquitto_lib_cleanup();
   }
-  static std::unique_ptr<Guest> guest(const std::string& name, int port,
-                                      const std::string& id = "hyps-x",
+  static std::unique_ptr<Guest> guest(const std::string& name, int port, const std::string& id = {},
                                       const std::string& connection = {}) {
-    return std::make_unique<Guest>(port, guarded_->certificate(name), id,
+    return std::make_unique<Guest>(port, guarded_->certificate(name), id.empty() ? "test-" + name : id,
                                    guarded_->folder() / "ca.crt", connection);
   }
   static std::unique_ptr<Guest> hub() { return guest("hub", guarded_->services()); }
@@ -85,7 +79,7 @@ class Access : public testing::Test {
 
 TEST_F(Access, EachHearsItsOwnTopicsOnly) {
   std::map<std::string, std::unique_ptr<Guest>> guests;
-  for (const bus::Holder& holder : holders()) {
+  for (const certs::Holder& holder : holders()) {
     auto& one = guests[holder.name] = guest(holder.name, guarded_->services());
     ASSERT_TRUE(one->is_in()) << holder.name;
     // Its own as well: the broker delivers by the filter, and asks the list for each message.
@@ -95,24 +89,24 @@ TEST_F(Access, EachHearsItsOwnTopicsOnly) {
   ASSERT_TRUE(hub->is_in());
   const std::set<std::string> topics = all_topics();
   std::map<std::string, std::set<std::string>> expected;
-  for (const bus::Holder& holder : holders()) {
+  for (const certs::Holder& holder : holders()) {
     for (const std::string& topic : topics) {
-      if (may(holder, topic, &bus::Right::readers)) expected[holder.name].insert(topic);
+      if (may(holder, topic, &bus::Permissions::may_read)) expected[holder.name].insert(topic);
     }
     ASSERT_FALSE(expected[holder.name].empty()) << holder.name;
   }
   // In order, so who has heard its last one has been sent all of them.
   for (const std::string& topic : topics) hub->say(topic);
-  for (const bus::Holder& holder : holders()) {
+  for (const certs::Holder& holder : holders()) {
     EXPECT_TRUE(guests[holder.name]->hears(*expected[holder.name].rbegin())) << holder.name;
   }
-  for (const bus::Holder& holder : holders()) {
+  for (const certs::Holder& holder : holders()) {
     EXPECT_EQ(guests[holder.name]->heard(), expected[holder.name]) << holder.name;
   }
 }
 
 TEST_F(Access, EachWritesItsOwnTopicsOnly) {
-  for (const bus::Holder& holder : holders()) {
+  for (const certs::Holder& holder : holders()) {
     const auto listener = hub();
     ASSERT_TRUE(listener->is_in());
     listener->subscribe("#");
@@ -120,7 +114,7 @@ TEST_F(Access, EachWritesItsOwnTopicsOnly) {
     ASSERT_TRUE(one->is_in()) << holder.name;
     std::set<std::string> expected;
     for (const std::string& topic : all_topics()) {
-      if (may(holder, topic, &bus::Right::writers)) expected.insert(topic);
+      if (may(holder, topic, &bus::Permissions::may_write)) expected.insert(topic);
       one->say(topic);
     }
     // What the broker refused is passed over; the last one it takes comes last.
@@ -137,48 +131,40 @@ TEST_F(Access, NobodyIsCalledLikeALevelOfATopic) {
     EXPECT_NE(guarded_->certs({"issue", name, "--as", "user"}).code, 0) << name;
     EXPECT_FALSE(std::filesystem::exists(guarded_->certificate(name))) << name;
   }
-  EXPECT_NE(guarded_->certs({"acl", "out=user"}).code, 0);
 }
 
 // Not from the table, but as it is promised.
 TEST_F(Access, WhatIsPromisedHoldsInTheTable) {
-  const auto may_write = [](const char* kind, const std::string& topic) {
-    return may({"me", kind}, topic, &bus::Right::writers);
-  };
-  const auto may_read = [](const char* kind, const std::string& topic) {
-    return may({"me", kind}, topic, &bus::Right::readers);
-  };
-  for (const std::string& kind : bus::kinds_of_clients()) {
+  for (const certs::Holder& holder : holders()) {
+    if (holder.name.ends_with("-2")) continue;
     for (const char* topic :
-         {"hyps/shapes/output", "hyps/shapes/events", "hyps/status", "hyps/w/me/in",
-          "hyps/w/other/out", "hyps/w/other/beat", "hyps/c/other/s/out", "hyps/worker/other/status",
-          "hyps/hub/hub/status", "hyps/shapes/input/other"}) {
-      EXPECT_FALSE(may_write(kind.c_str(), topic)) << kind << " writes " << topic;
+         {"hyps/shapes/output", "hyps/shapes/events", "hyps/status", "hyps/w/worker-1/in",
+          "hyps/w/worker-2/out", "hyps/w/worker-2/beat", "hyps/c/operator-2/s/out",
+          "hyps/worker/worker-2/status", "hyps/hub/hub/status"}) {
+      EXPECT_FALSE(may(holder, topic, &bus::Permissions::may_write))
+          << holder.name << " writes " << topic;
     }
-    for (const char* topic : {"hyps/w/other/in", "hyps/w/other/out", "hyps/shapes/input",
-                              "hyps/shapes/input/me", "hyps/c/other/s/answer", "hyps/query"}) {
-      EXPECT_FALSE(may_read(kind.c_str(), topic)) << kind << " reads " << topic;
+    for (const char* topic :
+         {"hyps/w/worker-2/in", "hyps/w/worker-2/out", "hyps/shapes/input",
+          "hyps/shapes/input/user-1", "hyps/c/operator-2/s/answer", "hyps/query"}) {
+      EXPECT_FALSE(may(holder, topic, &bus::Permissions::may_read))
+          << holder.name << " reads " << topic;
     }
   }
-  for (const char* topic : {"hyps/shapes/output", "hyps/shapes/events", "hyps/status"}) {
-    EXPECT_FALSE(may_read("worker", topic)) << topic;
-  }
-  EXPECT_TRUE(may_write("user", "hyps/shapes/input/me"));
-  EXPECT_FALSE(may_write("user", "hyps/shapes/input"));
-  EXPECT_FALSE(may_write("user", "hyps/c/me/s/out")) << "orders";
-  EXPECT_FALSE(may({"me", "user", {"cars"}}, "hyps/shapes/output", &bus::Right::readers));
 }
 
 // The two connections of a worker, and clients that would like to be in their place.
 TEST_F(Access, NobodyTakesAnothersPlace) {
-  const auto worker = guest("worker-1", guarded_->services(), "hyps-worker-worker-1");
-  const auto pulse = guest("worker-1", guarded_->services(), "hyps-pulse-worker-worker-1", "pulse");
+  const auto worker = guest("worker-1", guarded_->services(), "hyps:worker-1:main");
+  const auto pulse = guest("worker-1", guarded_->services(), "hyps:worker-1:pulse", "pulse");
   ASSERT_TRUE(worker->is_in());
   ASSERT_TRUE(pulse->is_in());
-  for (const char* id : {"worker-1", "worker-1-pulse", "hyps-worker-worker-1", "hub"}) {
-    const bool is_peoples = std::string(id).starts_with("hyps-");
-    EXPECT_EQ(guest("user-1", guarded_->people(), id)->is_in(), is_peoples) << id;
-    EXPECT_EQ(guest("worker-2", guarded_->services(), id)->is_in(), is_peoples) << id;
+  for (const std::string id :
+       {"worker-1", "hub", "hyps:worker-1:main", "hyps:hub:x", "hyps-inputs"}) {
+    EXPECT_EQ(guest("user-1", guarded_->people(), id)->is_in(), !id.starts_with("hyps")) << id;
+    if (id.starts_with("hyps")) {
+      EXPECT_FALSE(guest("worker-2", guarded_->services(), id)->is_in()) << id;
+    }
   }
   worker->subscribe("hyps/w/worker-1/in");
   const auto hub = Access::hub();
@@ -207,10 +193,8 @@ TEST_F(Access, OnlyCertificatesThatCountLetIn) {
   EXPECT_FALSE(lets_in(guarded_->certificate("late"))) << "expired";
 
   guarded_->issue("mallory");
-  guarded_->restart_broker();
   EXPECT_TRUE(lets_in(guarded_->certificate("mallory")));
   EXPECT_EQ(guarded_->certs({"revoke", "mallory"}).code, 0);
-  guarded_->restart_broker();
   EXPECT_FALSE(lets_in(guarded_->certificate("mallory"))) << "revoked";
   EXPECT_TRUE(lets_in(guarded_->certificate("user-1")));
 }

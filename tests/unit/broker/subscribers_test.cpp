@@ -16,7 +16,7 @@ class Following : public testing::Test {
   void SetUp() override {
     book.set_time(Milliseconds(0), 100);
     book.subscribe(client, kOutput, 1);
-    book.resume({run, 0, {{"\nsub", 0}}});
+    book.resume({run, 0, {{"sub", 0}}});
   }
   // Whether the client gets this result.
   bool route(Position number, bool is_repeat = false, const char* topic = kOutput) {
@@ -92,7 +92,7 @@ TEST_F(Following, AnotherHubMayReuseTheNumbers) {
   run = 8;
   EXPECT_TRUE(route(2));
   EXPECT_EQ(acknowledged(), kUnknown);
-  book.resume({run, 2, {{"\nsub", 0}}});
+  book.resume({run, 2, {{"sub", 0}}});
   EXPECT_EQ(book.report().wants_after, 0);
 }
 
@@ -143,7 +143,7 @@ TEST_F(Following, ACleanStartEndsTheSessionUnlessMqtt5KeepsIt) {
   client.starts_clean = true;
   reconnect();
   book.subscribe(client, kOutput, 1);
-  EXPECT_THAT(book.report().ended, ElementsAre("\nsub"));
+  EXPECT_THAT(book.report().ended, ElementsAre("sub"));
   EXPECT_THAT(book.to_save(), IsEmpty());
   client.is_mqtt5 = true;
   book.subscribe(client, "hyps/c/me/in", 1);
@@ -157,13 +157,31 @@ TEST_F(Following, ACleanStartEndsTheSessionUnlessMqtt5KeepsIt) {
 TEST_F(Following, AWildcardThatTheAccessListMayFilterIsConfirmedLate) {
   client.user = "alice";
   book.subscribe(client, "hyps/+/output", 1);
-  book.resume({run, 0, {{"alice\nsub", 0}}});
+  book.resume({run, 0, {{"sub", 0}}});
   route(1);
   book.confirm(0);
   EXPECT_EQ(acknowledged(), 0);
   book.set_time(Milliseconds(120'000), 100);
   book.confirm(0);
   EXPECT_EQ(acknowledged(), 1);
+}
+
+TEST_F(Following, ASessionPassesToTheUserWhoIsAdmittedWithItsId) {
+  book.disconnect(client);
+  EXPECT_TRUE(route(1));
+  EXPECT_FALSE(route(2));
+  client.user = "app";
+  reconnect();
+  EXPECT_EQ(book.user_of("sub"), "app");
+  EXPECT_TRUE(route(2, true));
+}
+
+TEST_F(Following, AResultThatTheGateWithholdsIsSkipped) {
+  book.begin_result(kOutput, {run, 0, 1});
+  book.withhold(client);
+  book.end_result();
+  EXPECT_EQ(acknowledged(), 1);
+  EXPECT_TRUE(route(2));
 }
 
 TEST_F(Following, SessionsAreBoundedInAgeAndNumber) {

@@ -8,23 +8,25 @@
 namespace hyps::certs {
 namespace {
 
-class Policy : public testing::Test {
+namespace fs = std::filesystem;
+
+// The second folder is another control node's, which has no authority.
+class Policies : public testing::Test {
  protected:
-  Policy() {
-    for (const char* name : {"ca.crt", "revoked.crl"}) {
-      std::filesystem::copy(first_.path() / name, second_.path());
-    }
+  Policies() {
+    EXPECT_TRUE(authority_.issue({kBroker, kBroker}, 10));
+    publish(first_, "alice");
+    for (const char* name : {kBroker, "hyps-access"})
+      fs::copy(first_.path() / name, second_.path() / name);
   }
-  static std::string text_of(const TemporaryFolder& folder, const char* name) {
-    return std::string(read_file(folder.path() / name, kMaxPolicyBytes).value().text());
+  static std::string publish(const TemporaryFolder& folder, const std::string& user) {
+    EXPECT_TRUE(write_policy(folder.path(), {.users = {{user, {user, "user"}}}}));
+    return read_policy_text(folder.path() / kPolicyFile).value();
   }
-  static std::string publish(const TemporaryFolder& folder, const std::string& access_list) {
-    EXPECT_TRUE(write_file(folder.path() / "acl", access_list));
-    EXPECT_TRUE(write_policy(folder.path()));
-    return text_of(folder, kPolicyFile);
-  }
-  Result<PolicyChange> install(const std::string& policy) {
-    return install_policy(second_.path(), policy);
+  std::string user_after_receiving(const std::string& text) {
+    const fs::path file = second_.path() / kReceivedPolicyFile;
+    EXPECT_TRUE(write_file(file, text));
+    return current_policy(second_.path(), file).value().users.begin()->first;
   }
 
   TemporaryFolder first_;
@@ -32,31 +34,33 @@ class Policy : public testing::Test {
   Authority authority_ = std::move(Authority::create(first_.path())).value();
 };
 
-TEST_F(Policy, CarriesBothListsAndCannotBeRolledBack) {
-  ASSERT_TRUE(authority_.issue({"bob", "user"}, 10));
-  const std::string with_bob = publish(first_, "user bob\n");
-  EXPECT_EQ(install(with_bob).value(), PolicyChange::access_list);
-  EXPECT_EQ(text_of(second_, "acl"), "user bob\n");
-
-  ASSERT_TRUE(authority_.revoke("bob"));
-  const std::string without_bob = publish(first_, "");
-  EXPECT_EQ(install(without_bob).value(), PolicyChange::revocations);
-  EXPECT_EQ(text_of(second_, "revoked.crl"), text_of(first_, "revoked.crl"));
-  EXPECT_EQ(install(without_bob).value(), PolicyChange::none);
-  EXPECT_EQ(install(with_bob).value(), PolicyChange::none);
-  EXPECT_EQ(text_of(second_, "acl"), "");
+TEST_F(Policies, TheLaterOneCounts) {
+  const std::string with_bob = publish(first_, "bob");
+  EXPECT_EQ(user_after_receiving(with_bob), "bob");
+  EXPECT_TRUE(write_file(second_.path() / kPolicyFile, publish(first_, "carol")));
+  EXPECT_EQ(user_after_receiving(with_bob), "carol");
 }
 
-TEST_F(Policy, OnlyTheAuthoritysOwnTextIsInstalled) {
-  std::string changed = publish(first_, "user bob\n");
-  changed.replace(changed.find("user bob"), 8, "user eve");
+TEST_F(Policies, OnlyTheAuthoritysOwnTextIsReceived) {
+  std::string changed = publish(first_, "bob");
+  changed.replace(changed.find("bob"), 3, "eve");
   const TemporaryFolder other;
   ASSERT_TRUE(Authority::create(other.path()));
-  for (const std::string& policy :
-       {changed, publish(other, ""), std::string(), std::string("\n")}) {
-    EXPECT_EQ(install(policy).error().kind, ErrorKind::invalid) << policy;
-  }
-  EXPECT_FALSE(std::filesystem::exists(second_.path() / "acl"));
+  publish(other, "eve");
+  const std::string earlier = "999999999999\n{\"acl\":\"\"}\n";
+  const std::string of_earlier_release =
+      earlier + sign_text(first_.path() / "ca.key", earlier).value();
+  for (const std::string& text : {changed, publish(other, "eve"), of_earlier_release, std::string(),
+                                  std::string("z"), std::string("z\n")})
+    EXPECT_EQ(user_after_receiving(text), "alice") << text;
+}
+
+TEST_F(Policies, OneWithoutASignatureYieldsToAnySignedOne) {
+  const std::string with_bob = publish(first_, "bob");
+  const std::string local = publish(second_, "carol");
+  EXPECT_EQ(user_after_receiving(""), "carol");
+  EXPECT_EQ(user_after_receiving(with_bob), "bob");
+  EXPECT_LT(policy_version(local), policy_version(with_bob));
 }
 
 }  // namespace
