@@ -5,12 +5,12 @@ include(units.cmake)
 install(DIRECTORY ${HYPS_UNITS}/ DESTINATION /usr/lib/systemd/system)
 
 # Debian's own Mosquitto has port 1883 of 127.0.0.1.
-# Keep this conffile as it is: any change makes dpkg offer to discard the passwords and bridges in it.
+# postinst copies this file to /etc/hyps once. As a conffile, each change would make dpkg offer to discard the user's edits.
 file(READ ${PROJECT_SOURCE_DIR}/deploy/mosquitto.conf mosquitto)
 string(REPLACE "listener 1883" "listener 1884" mosquitto "${mosquitto}")
 string(REPLACE "/usr/local/share" "/usr/share" mosquitto "${mosquitto}")
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/mosquitto.conf "${mosquitto}")
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/mosquitto.conf DESTINATION /etc/hyps)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/mosquitto.conf DESTINATION /usr/share/hyps)
 install(PROGRAMS broker floating-address DESTINATION /usr/lib/hyps)
 
 set(models ${PROJECT_SOURCE_DIR}/models)
@@ -51,5 +51,5 @@ set(CPACK_DEBIAN_PACKAGE_DEPENDS "mosquitto, passwd, util-linux, iproute2, procp
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "curl, ca-certificates, libheif-plugin-libde265, libnss-mdns, mosquitto-clients")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "ffmpeg, etcd-server, keepalived")
 set(scripts ${CMAKE_CURRENT_SOURCE_DIR})
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts}/preinst ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm ${scripts}/conffiles)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm)
 include(CPack)

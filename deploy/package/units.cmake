@@ -7,9 +7,6 @@ foreach(service broker hub manager voter worker gateway)
     set(before_reload "ExecReload=/usr/lib/hyps/broker --assemble")
     set(command /usr/lib/hyps/broker)
   endif()
-  if(service STREQUAL hub)
-    string(APPEND needs " hyps-policy.path")
-  endif()
   set(hidden "")
   if(service STREQUAL broker)
     set(hidden "-/etc/hyps/certs/hub -/etc/hyps/certs/manager -/etc/hyps/certs/voter -/etc/hyps/certs/gateway -/etc/hyps/gateway -/etc/hyps/certs/operator -/etc/hyps/store.key -/var/lib/hyps/hub")
@@ -25,6 +22,7 @@ foreach(service broker hub manager voter worker gateway)
   set(access [[
 User=hyps
 StateDirectory=hyps
+StateDirectoryMode=0750
 WorkingDirectory=/var/lib/hyps
 # It writes below /var/lib/hyps, and where somebody has mounted another disk for its data.
 ReadWritePaths=-/media -/mnt -/srv
@@ -35,6 +33,7 @@ PrivateDevices=yes]])
 User=hyps-gateway
 SupplementaryGroups=video
 CacheDirectory=hyps-gateway
+CacheDirectoryMode=0700
 # A deployment from the dashboard that runs out of memory must not stop the cameras.
 OOMPolicy=continue
 DevicePolicy=closed
@@ -49,4 +48,4 @@ BindReadOnlyPaths=/etc/hyps/gateway.yaml -/etc/hyps/gateway -/etc/hyps/certs/gat
   endif()
   configure_file(${CMAKE_CURRENT_LIST_DIR}/service.in ${HYPS_UNITS}/hyps-${service}.service @ONLY)
 endforeach()
-file(COPY ${CMAKE_CURRENT_LIST_DIR}/hyps-policy.path ${CMAKE_CURRENT_LIST_DIR}/hyps-policy.service DESTINATION ${HYPS_UNITS})
+file(COPY ${CMAKE_CURRENT_LIST_DIR}/hyps-join.service DESTINATION ${HYPS_UNITS})

@@ -11,6 +11,20 @@ bool is_query(const std::string& topic) {
   return topic == bus::kQueries || (topic.starts_with("hyps/c/") && topic.ends_with("/out"));
 }
 
+// A safe worker hosts accelerators, as workers with names that have no certificate. This returns
+// the host's own topic for such a worker's, and otherwise what classify() returns.
+std::string topic_for_rights(std::string_view user, const std::string& topic,
+                             const certs::Policy& policy) {
+  if (!topic.starts_with("hyps/w/") && !topic.starts_with("hyps/worker/"))
+    return bus::classify(topic, policy);
+  const std::size_t begin = topic.find('/', topic.find('/') + 1) + 1;
+  const std::string name = topic.substr(begin, topic.find('/', begin) - begin);
+  if (policy.users.contains(name)) return topic;
+  const auto host = policy.users.find(std::string(user));
+  if (host == policy.users.end() || host->second.role != "worker") return topic;
+  return std::string(topic).replace(begin, name.size(), host->second.name);
+}
+
 }  // namespace
 
 std::vector<std::string> Gate::set_policy(certs::Policy policy) {
@@ -78,12 +92,13 @@ bool Gate::may_write(const Client& client, const std::string& topic) const {
   // Mosquitto does not let a plugin stamp a last will.
   if (!is_connected(client) && (is_query(topic) || bus::parse_input_topic(topic))) return false;
   const bus::Permissions* permissions = permissions_of(client.user);
-  return permissions != nullptr && permissions->may_write(bus::classify(topic, policy_));
+  return permissions != nullptr &&
+         permissions->may_write(topic_for_rights(client.user, topic, policy_));
 }
 
 bool Gate::may_read(std::string_view user, const std::string& topic) const {
   const bus::Permissions* permissions = permissions_of(user);
-  return permissions != nullptr && permissions->may_read(bus::classify(topic, policy_));
+  return permissions != nullptr && permissions->may_read(topic_for_rights(user, topic, policy_));
 }
 
 std::optional<std::pair<std::string, std::string>> Gate::stamp(std::string_view user,

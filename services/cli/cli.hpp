@@ -50,6 +50,7 @@ void add_up(Cli& cli);
 void add_init(Cli& cli);
 void add_join(Cli& cli);
 void add_leave(Cli& cli);
+void add_token(Cli& cli);
 void add_deploy(Cli& cli);
 void add_remove(Cli& cli);
 void add_infer(Cli& cli);

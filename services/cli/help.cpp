@@ -7,7 +7,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.group("Inspect a cluster", {"get", "describe", "logs"});
   hyps.group("Manage models and cameras", {"camera", "accelerator", "remove", "export", "apply"});
   hyps.group("Set up a permanent cluster",
-             {"init", "join", "leave", "access", "certs", "login", "key"});
+             {"init", "join", "leave", "token", "access", "certs", "login", "key"});
   hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
   hyps.group("Work with model files",
              {"run", "inspect", "plan", "partition", "verify", "bench", "profile", "make-model"});
@@ -59,7 +59,13 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("chaos corrupt", "hyps chaos corrupt w1");
   hyps.example("chaos heal", "hyps chaos heal");
   hyps.example("init", "sudo hyps init");
-  hyps.example("join", "sudo hyps join hub.local --safe");
+  hyps.example("join", "sudo hyps join hub.local TOKEN");
+  hyps.example("token", "sudo hyps token create");
+  hyps.example("token create", "sudo hyps token create --zone open");
+  hyps.example("token list", "sudo hyps token list");
+  hyps.example("token revoke", "sudo hyps token revoke all");
+  hyps.example("token serve", "hyps token serve --folder certs");
+  hyps.example("token fetch", "hyps token fetch hub.local TOKEN --name pi2 --folder certs");
   hyps.example("leave", "sudo hyps leave");
   hyps.example("inspect", "hyps inspect model.onnx");
   hyps.example("plan", "hyps plan model.onnx --workers 4 --memory 256M");

@@ -15,7 +15,7 @@ class HostileBroker {
  public:
   using Credentials = std::shared_ptr<const seal::Credentials>;
   HostileBroker(const Credentials& hub, const Credentials& worker)
-      : hub_(hub, true, kRekeyAfter), peer_(worker, true, kRekeyAfter) {
+      : hub_(hub, kRekeyAfter), peer_(worker, true, kRekeyAfter) {
     require(test::meet(peer_, hub_).is_open, "the handshake fails");
   }
 

@@ -306,6 +306,10 @@ void write_all(const fs::path& root) {
   add_tensor_requests({root, "kserve"});
   add_actions({root, "action"});
   add_zmq_requests({root, "zmq"});
+  Corpus joins(root, "join");
+  joins.add(R"({"secret":"s","name":"pi","zone":"safe","claim":"c","keys":["k"],"hosts":["h"]})");
+  joins.add(R"({"zone":"open","files":{"pi/pi.crt":"text"}})");
+  joins.add(std::string(32, 'a') + "." + std::string(32, '0'));
   Corpus(root, "websocket").add("\x82\x82maskxy\x89\x81maskx\x88\x80mask");
   Corpus replies(root, "accelerator");
   for (const bool is_zmq : {false, true}) replies.add(hyps::test::correct_reply(is_zmq));

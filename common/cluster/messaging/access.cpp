@@ -14,6 +14,7 @@ using Kinds = std::vector<std::string>;
 
 const Kinds kNobody{};
 const Kinds kPeople{"operator", "user", "home-assistant", "guest"};
+const Kinds kWorkers{"worker", "open-worker"};
 const Kinds kAskers{"operator", "user", "home-assistant"};  // of models
 // A manager whose cluster is a worker of another one asks its own hub as an operator does.
 const Kinds kAnswered{"operator", "user", "home-assistant", "guest", "manager", "gateway"};
@@ -48,14 +49,14 @@ const std::vector<Right>& table() {
        kNobody,
        {"operator", "user", "home-assistant", "manager"},
        "results for one client"},
-      {"hyps/w/NAME/in", kNobody, {"worker"}, "a worker's tasks and their inputs"},
-      {"hyps/w/NAME/out", {"worker"}, kNobody, "a worker's results"},
-      {"hyps/w/NAME/beat", {"worker"}, kNobody, "a worker's heartbeats"},
+      {"hyps/w/NAME/in", kNobody, kWorkers, "a worker's tasks and their inputs"},
+      {"hyps/w/NAME/out", kWorkers, kNobody, "a worker's results"},
+      {"hyps/w/NAME/beat", kWorkers, kNobody, "a worker's heartbeats"},
       {"hyps/m/NAME/in", kNobody, {"manager"}, "cluster state for a manager"},
       {"hyps/m/NAME/out", {"manager"}, kNobody, "a manager's plans"},
       {"hyps/v/NAME/in", kNobody, {"voter"}, "results to compare"},
       {"hyps/v/NAME/out", {"voter"}, kNobody, "votes"},
-      {"hyps/worker/NAME/status", {"worker"}, {"worker"}, "online status"},
+      {"hyps/worker/NAME/status", kWorkers, kWorkers, "online status"},
       {"hyps/manager/NAME/status", {"manager"}, {"manager"}, "online status"},
       {"hyps/voter/NAME/status", {"voter"}, {"voter"}, "online status"},
       {"hyps/gateway/NAME/status", {"gateway"}, kNobody, "online status"},
@@ -65,10 +66,14 @@ const std::vector<Right>& table() {
       {"hyps/camera/+/state", {"gateway"}, kPeople, "a camera's health", kOfAllModels},
       {"hyps/camera/+/result", {"gateway"}, kPeople, "a camera's filtered results", kOfAllModels},
       {"hyps/camera/+/events", {"gateway"}, kPeople, "a camera's events", kOfAllModels},
-      {"hyps/hub/+/status", kNobody, {"manager", "voter", "worker", "gateway"}, "online status"},
+      {"hyps/hub/+/status",
+       kNobody,
+       {"manager", "voter", "worker", "open-worker", "gateway"},
+       "online status"},
       {"hyps/hub/control",
        kNobody,
-       {"manager", "worker", "gateway", "operator", "user", "home-assistant", "guest"},
+       {"manager", "worker", "open-worker", "gateway", "operator", "user", "home-assistant",
+        "guest"},
        "the control nodes and their leader"},
       {"hyps/+/+/status", kNobody, kPeople, "online status of all services"},
       {"homeassistant/#",
@@ -107,14 +112,14 @@ bool names_model(const std::string& topic) {
 std::span<const Right> rights() { return table(); }
 
 const std::vector<std::string>& kinds_of_clients() {
-  static const Kinds all{"hub",  "manager", "voter",          "worker", "operator",
-                         "user", "guest",   "home-assistant", "gateway"};
+  static const Kinds all{"hub",      "manager", "voter", "worker",         "open-worker",
+                         "operator", "user",    "guest", "home-assistant", "gateway"};
   return all;
 }
 
 std::vector<std::string> connections_of(const std::string& kind) {
   if (kind == "hub") return {"pulse", "seat", kInputConnection};
-  if (kind == "worker") return {"pulse"};
+  if (has(kWorkers, kind)) return {"pulse"};
   if (kind == "manager") return {"group"};
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/messaging/sealed.hpp"
 #include "common/cluster/protocol/codec.hpp"
 
 namespace hyps::bus {
@@ -22,6 +23,20 @@ StreamReader no_streams(const Inbox::Bounds& bounds) {
 StreamReader no_submits() {
   return {protocol::kMaxFrameBytes, kMostSubmits * protocol::kMaxFrameBytes,
           StreamReader::Digests::skip};
+}
+
+// The worker may have sent a property of the same name, so any one counts.
+bool has_property(const Message& packet, const char* name) {
+  return std::ranges::any_of(packet.properties, [&](const auto& one) { return one.first == name; });
+}
+
+// Returns false if the certificate rules out the whole Hello.
+bool restrict_to_certificate(protocol::WorkerInfo& info, const Message& packet) {
+  const bool is_accelerator = info.isa == protocol::kAcceleratorIsa;
+  if (!has_property(packet, kOpenZoneOnly))
+    return is_accelerator || !has_property(packet, kAcceleratorOnly);
+  info.safe_zone = false;
+  return !is_accelerator;
 }
 
 }  // namespace
@@ -73,6 +88,9 @@ void Inbox::take_packet(const Peer& peer, const Message& packet, Milliseconds no
     if (const auto* chunk = std::get_if<protocol::Chunk>(&*message)) {
       return take_chunk(peer, *chunk, now);
     }
+    auto* hello = std::get_if<protocol::Hello>(&*message);
+    if (hello != nullptr && !restrict_to_certificate(hello->info, packet))
+      return take_(FrameDropped{to_string(peer), "its certificate is for another kind of worker"});
     take_(FromPeer{peer, std::move(message).value(), packet.is_from_operator});
   });
 }

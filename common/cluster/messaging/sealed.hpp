@@ -15,6 +15,9 @@ namespace hyps::bus {
 
 // User property (MQTT 5) of the status of a hub that seals.
 inline constexpr const char* kSeals = "seals";
+// The hub's bus adds these to a worker's messages, for the restrictions of its certificate.
+inline constexpr const char* kOpenZoneOnly = "hyps-open-zone";
+inline constexpr const char* kAcceleratorOnly = "hyps-accelerator";
 
 // Events that `report` is told of, each with `from` and `reason`: seal.refused, what came and was
 // not taken; seal.missing, who is spoken to without.

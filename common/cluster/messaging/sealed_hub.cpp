@@ -26,14 +26,12 @@ std::optional<Partner> partner_of(const std::string& topic) {
 }
 
 Error not_sealed(const std::string& topic) {
-  return {ErrorKind::unsupported,
-          topic + ": the peer does not use end-to-end encryption, but broker_sealing is required"};
+  return {ErrorKind::unsupported, topic + ": the peer does not use end-to-end encryption"};
 }
 
 void tell(const Report& report, const std::string& from, const HubSide::Taken& taken) {
   if (taken.problem.empty()) return;
-  report(taken.message ? "seal.missing" : "seal.refused",
-         {{"from", from}, {"reason", taken.problem}});
+  report("seal.refused", {{"from", from}, {"reason", taken.problem}});
 }
 
 class SealedHubBus : public Bus {
@@ -96,13 +94,16 @@ class SealedHubBus : public Bus {
     if (!taken.message) return false;
     message.payload = std::move(*taken.message);
     message.is_from_operator = taken.is_from_operator;
+    if (taken.restriction == seal::Restriction::open_zone)
+      message.properties.emplace_back(kOpenZoneOnly, "1");
+    if (taken.restriction == seal::Restriction::accelerator)
+      message.properties.emplace_back(kAcceleratorOnly, "1");
     return true;
   }
 
   void note_gone(const StatusTopic& of) {
-    for (const Role role : {Role::worker, Role::manager, Role::voter}) {
-      if (of.service == service_of(role)) side_->left(address_of(inbox({role, of.id})));
-    }
+    if (of.service == service_of(Role::worker))
+      side_->left(address_of(inbox({Role::worker, of.id})));
   }
 
   const std::shared_ptr<HubSide> side_;

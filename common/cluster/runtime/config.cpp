@@ -307,8 +307,8 @@ void declare(Schema& schema, BrokerConfig& config, const std::string& prefix,
   schema.file(prefix + "_ca", &config.authority,
               "Certificate authority. The default is the ca.crt next to the certificate");
   schema.choice(prefix + "_sealing", &config.sealing, {"auto", "required", "off"},
-                "End-to-end encryption between the hub and the services. auto uses it with peers "
-                "that support it; required rejects all other peers");
+                "End-to-end encryption between the hub and the services. With auto, a service "
+                "follows the hub. Unless the hub has off, it refuses a service without it");
 }
 
 }  // namespace hyps::runtime

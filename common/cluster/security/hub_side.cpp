@@ -9,7 +9,15 @@ namespace {
 // Of a release that did not say kinds, certificates are told apart by their names alone.
 bool is_held_by(const Holder& found, const Holder& expected) {
   const bool is_any_kind = found.kind.empty() || expected.kind.empty();
-  return found.name == expected.name && (is_any_kind || found.kind == expected.kind);
+  const std::string kind = found.kind == kOpenWorker ? "worker" : found.kind;
+  return found.name == expected.name && (is_any_kind || kind == expected.kind);
+}
+
+bool is_service(const Partner& partner) { return !partner.holder.kind.empty(); }
+
+Restriction restriction_of(const Holder& found, const Holder& expected) {
+  if (found.kind == kOpenWorker) return Restriction::open_zone;
+  return found.name == expected.name ? Restriction::none : Restriction::accelerator;
 }
 
 }  // namespace
@@ -19,34 +27,24 @@ HubSide::Taken HubSide::take(const Partner& from, const std::string& topic, cons
   if (!is_sealed(packet.text())) return take_unsealed(from, packet);
   const auto id = channel_of(packet.text());
   if (!id) return {.problem = "the packet is truncated"};
-  const auto channel = find(from.address, *id);
+  const auto [channel, holder] = find(from.address, *id);
   if (channel == nullptr) return {.answer = packed({*id, Greeting::Step::unknown})};
   auto message = channel->open(topic, packet);
   if (!message.ok()) return {.problem = message.error().message};
-  Taken taken{.message = std::move(*message), .is_from_operator = is_operator(from.address)};
-  // This makes a peer of any release start a new handshake.
+  Taken taken{.message = std::move(*message),
+              .is_from_operator = is_a("operator", holder),
+              .restriction = restriction_of(holder, from.holder)};
+  // This makes the peer start a new handshake.
   if (channel->records() >= rekey_after_) taken.answer = packed({*id, Greeting::Step::unknown});
   return taken;
 }
 
-bool HubSide::is_operator(const std::string& address) {
-  const std::lock_guard lock(mutex_);
-  const auto line = lines_.find(address);
-  return line != lines_.end() && line->second.is_operator;
-}
-
 HubSide::Taken HubSide::take_unsealed(const Partner& from, const Blob& packet) {
-  if (must_seal(from)) {
-    return {.problem =
-                "the peer does not use end-to-end encryption, but broker_sealing is required"};
-  }
+  if (is_service(from))
+    return {.problem = "a service needs end-to-end encryption; do not turn its broker_sealing off"};
   const std::lock_guard lock(mutex_);
-  const auto line = lines_.find(from.address);
-  if (line == lines_.end()) return {.message = packet};
-  if (!line->second.is_gone)
-    return {.problem = "an unencrypted packet claims to come from this peer"};
-  lines_.erase(line);
-  return {.message = packet, .problem = "the peer stopped using end-to-end encryption"};
+  if (!lines_.contains(from.address)) return {.message = packet};
+  return {.problem = "an unencrypted packet claims to come from this peer"};
 }
 
 HubSide::Taken HubSide::take_greeting(const Partner& from, const Greeting& greeting) {
@@ -67,19 +65,29 @@ HubSide::Taken HubSide::take_greeting(const Partner& from, const Greeting& greet
   const bool goes_on = greeting.step == Greeting::Step::finish && begun != begun_.end() &&
                        begun->second.channel == greeting.channel;
   if (!goes_on) return {};  // it came late, or twice
-  auto channel = finish(from.holder, greeting, begun->second);
+  auto channel = finish(from, greeting, begun->second);
   if (!channel.ok()) return refuse(channel.error());
-  const bool is_operator = is_a("operator", begun->second.handshake->other());
+  Holder holder = begun->second.handshake->other();
   begun_.erase(begun);
-  return keep(from, std::move(*channel), is_operator);
+  return keep(from, std::move(*channel), std::move(holder));
 }
 
-Result<std::shared_ptr<Channel>> HubSide::finish(const Holder& expected, const Greeting& greeting,
+// A host cannot displace a worker that has its own certificate.
+bool HubSide::may_host(const Partner& accelerator, const Holder& host) {
+  if (accelerator.holder.kind != "worker" || host.kind != "worker") return false;
+  const std::lock_guard lock(mutex_);
+  const auto line = lines_.find(accelerator.address);
+  return line == lines_.end() || line->second.is_gone ||
+         line->second.holder.name != accelerator.holder.name;
+}
+
+Result<std::shared_ptr<Channel>> HubSide::finish(const Partner& from, const Greeting& greeting,
                                                  const Begun& begun) {
   HYPS_CHECK(begun.handshake->step(greeting.data));
   if (!begun.handshake->is_done()) return Error{ErrorKind::unsupported, "incomplete handshake"};
   const Holder found = begun.handshake->other();
-  if (!is_held_by(found, expected)) {
+  const Holder& expected = from.holder;
+  if (!is_held_by(found, expected) && !may_host(from, found)) {
     return Error{ErrorKind::unsupported, "the peer's certificate belongs to " + found.kind + " " +
                                              found.name + ", not to " + expected.kind + " " +
                                              expected.name};
@@ -88,27 +96,29 @@ Result<std::shared_ptr<Channel>> HubSide::finish(const Holder& expected, const G
 }
 
 HubSide::Taken HubSide::keep(const Partner& partner, std::shared_ptr<Channel> channel,
-                             bool is_operator) {
+                             Holder holder) {
   const std::lock_guard lock(mutex_);
-  if (partner.holder.kind.empty()) people_.push_back(partner.address);
+  if (!is_service(partner)) people_.push_back(partner.address);
   if (people_.size() > kMostPeople) {
     lines_.erase(people_.front());  // who is there still is told that its channel is not known
     people_.pop_front();
   }
   Line& line = lines_[partner.address];
-  line = {std::move(channel), std::move(line.now), /*is_gone=*/false, is_operator};
+  if (line.holder.name != holder.name || line.holder.kind != holder.kind) line.now.reset();
+  line = {std::move(channel), std::move(line.now), /*is_gone=*/false, std::move(holder)};
   // The first packet of the channel tells the other end that it stands.
   return {.answer = line.now->seal(Lane::pulse, partner.address + "/in", {})};
 }
 
-std::shared_ptr<Channel> HubSide::find(const std::string& address, std::uint64_t id) {
+std::pair<std::shared_ptr<Channel>, Holder> HubSide::find(const std::string& address,
+                                                          std::uint64_t id) {
   const std::lock_guard lock(mutex_);
   const auto line = lines_.find(address);
-  if (line == lines_.end()) return nullptr;
+  if (line == lines_.end()) return {};
   for (const auto& channel : {line->second.now, line->second.before}) {
-    if (channel != nullptr && channel->id() == id) return channel;
+    if (channel != nullptr && channel->id() == id) return {channel, line->second.holder};
   }
-  return nullptr;
+  return {};
 }
 
 std::optional<Blob> HubSide::seal(Lane lane, const Partner& to, const std::string& topic,
@@ -119,7 +129,7 @@ std::optional<Blob> HubSide::seal(Lane lane, const Partner& to, const std::strin
     if (const auto line = lines_.find(to.address); line != lines_.end()) channel = line->second.now;
   }
   if (channel != nullptr) return channel->seal(lane, topic, message);
-  return must_seal(to) ? std::nullopt : std::optional(message);
+  return is_service(to) ? std::nullopt : std::optional(message);
 }
 
 void HubSide::left(const std::string& address) {

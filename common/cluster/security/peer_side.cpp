@@ -44,22 +44,27 @@ PeerSide::Effects PeerSide::tick(Milliseconds now) {
 PeerSide::Effects PeerSide::begin(Milliseconds now) {
   since_ = now;
   if (!is_connected_ || hub_ == Hub::none) return {};
-  if (hub_ == Hub::does_not_seal) return go_without("the hub does not use end-to-end encryption");
+  if (hub_ == Hub::does_not_seal) return go_unsealed();
   state_ = State::greeting;
   id_ = random_number();
   made_.reset();
   handshake_ = std::make_unique<Handshake>(own_, Handshake::Side::begins);
   auto hello = handshake_->step({});
-  if (!hello.ok()) return go_without(hello.error().message);
+  if (!hello.ok()) return give_up(hello.error().message);
   return {.send = packed({id_, Greeting::Step::hello, std::move(*hello)})};
 }
 
-PeerSide::Effects PeerSide::go_without(const std::string& why) {
+// The next tick after kPatience tries again.
+PeerSide::Effects PeerSide::give_up(const std::string& why) {
   handshake_.reset();
-  if (required_) {
-    state_ = State::away;
-    return {.problem = why + "; broker_sealing is required, so nothing is sent to it"};
-  }
+  state_ = State::away;
+  return {.problem = why + ", so nothing is sent to the hub"};
+}
+
+PeerSide::Effects PeerSide::go_unsealed() {
+  const std::string why = "the hub does not use end-to-end encryption";
+  if (required_) return give_up(why + ", but broker_sealing is required");
+  handshake_.reset();
   state_ = State::open;
   const std::lock_guard lock(mutex_);
   is_unsealed_ = true;
@@ -101,7 +106,7 @@ PeerSide::Effects PeerSide::take_greeting(const Greeting& greeting, Milliseconds
   }
   if (state_ != State::greeting || greeting.channel != id_) return {};
   if (greeting.step == Greeting::Step::refused) {
-    return go_without("the hub rejected this service's certificate: " + greeting.data);
+    return give_up("the hub rejected this service's certificate: " + greeting.data);
   }
   const bool goes_on = greeting.step == Greeting::Step::answer && handshake_ != nullptr;
   return goes_on ? answer(greeting) : Effects();
@@ -109,15 +114,15 @@ PeerSide::Effects PeerSide::take_greeting(const Greeting& greeting, Milliseconds
 
 PeerSide::Effects PeerSide::answer(const Greeting& greeting) {
   auto last = handshake_->step(greeting.data);
-  if (!last.ok()) return go_without(last.error().message);
+  if (!last.ok()) return give_up(last.error().message);
   if (!handshake_->is_done()) return {};
   const Holder other = handshake_->other();
   if (!is_a("hub", other)) {
-    return go_without("expected a hub's certificate, but it belongs to " + other.kind + " " +
-                      other.name);
+    return give_up("expected a hub's certificate, but it belongs to " + other.kind + " " +
+                   other.name);
   }
   auto channel = handshake_->channel(id_);
-  if (!channel.ok()) return go_without(channel.error().message);
+  if (!channel.ok()) return give_up(channel.error().message);
   made_ = std::move(*channel);
   handshake_.reset();
   return {.send = packed({id_, Greeting::Step::finish, std::move(*last)})};

@@ -53,7 +53,8 @@ class PeerSide {
   Effects take_greeting(const Greeting& greeting, Milliseconds now);
   Effects answer(const Greeting& greeting);
   Effects open_with(std::shared_ptr<Channel> channel);
-  Effects go_without(const std::string& why);
+  Effects give_up(const std::string& why);
+  Effects go_unsealed();
 
   const std::shared_ptr<const Credentials> own_;
   const bool required_;

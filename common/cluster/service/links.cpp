@@ -58,7 +58,7 @@ Result<Links> make_links(const std::string& service, const std::string& id,
   if (own == nullptr) return links;
   const bool is_required = broker.sealing == "required";
   if (role == bus::Role::hub) {
-    const auto side = std::make_shared<seal::HubSide>(own, is_required);
+    const auto side = std::make_shared<seal::HubSide>(own);
     return Links{bus::sealed(std::move(links.bus), side, options.report),
                  bus::sealed(std::move(links.pulse), side, options.report)};
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "common/cluster/messaging/access.hpp"
@@ -68,7 +69,18 @@ bus::MqttOptions mqtt_options(const std::string& service, const std::string& id,
   // Services start in any order, so a short wait for the broker is normal. A longer one is reported
   // again.
   const Milliseconds started = runtime::now().steady + Milliseconds(5000);
-  mqtt.report = [started](std::string_view event, const auto& fields) {
+  mqtt.report = [started, has_certificate = !broker.certificate.empty(), status = mqtt.will_topic](
+                    std::string_view event, auto fields) {
+    // A cluster that admits anonymous clients refuses only the service's messages.
+    const bool is_refused = std::ranges::any_of(fields, [&](const auto& field) {
+      return (field.first == "obstacle" && field.second == enum_name(bus::Obstacle::login)) ||
+             (field.first == "topic" && field.second == status);
+    });
+    if (is_refused && !has_certificate) {
+      fields.emplace_back("advice",
+                          "a closed cluster needs this machine's certificate; run `sudo hyps token "
+                          "create` on the first machine, and join with that token");
+    }
     const bool is_normal =
         event == "bus.connected" || (event == "bus.waiting" && runtime::now().steady < started);
     (is_normal ? runtime::log_info : runtime::log_warn)(event, fields);

@@ -16,6 +16,7 @@
 #include "common/cluster/transport/leader_tracker.hpp"
 #include "common/cluster/transport/probe.hpp"
 #include "services/cli/cluster/authority.hpp"
+#include "services/cli/install/credentials.hpp"
 #include "services/cli/local/cluster_note.hpp"
 
 namespace hyps::cli {
@@ -37,9 +38,11 @@ Result<std::string> own_certificate() {
     const auto& path = entry.path();
     if (path.extension() == ".crt" && path.filename() != "ca.crt") return path.string();
   }
-  // Root's, on the first machine.
-  const std::string machines = std::string(kCertificates) + "/operator/operator.crt";
-  if (std::filesystem::exists(machines, error)) return machines;
+  // These are root's, on a machine that has joined and on a control node.
+  for (const std::string& folder :
+       {std::string(kJoinedOperator), std::string(kCertificates) + "/operator"}) {
+    if (std::filesystem::exists(folder + "/operator.crt", error)) return folder + "/operator.crt";
+  }
   return Error{ErrorKind::not_found,
                fmt::format("this broker asks for a certificate, and there is none in {}; "
                            "create one with `hyps certs issue` on the hub's machine",
@@ -125,7 +128,7 @@ Error no_broker(const BrokerAddress& broker, bus::Obstacle obstacle, const std::
 Error not_initialized() {
   return {ErrorKind::disconnected,
           "this machine is not in a cluster yet; run `sudo hyps init` to start one, or `sudo hyps "
-          "join HOST --safe` to join one. For another cluster, pass --broker"};
+          "join HOST TOKEN` to join one. For another cluster, pass --broker"};
 }
 
 }  // namespace

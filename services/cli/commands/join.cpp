@@ -1,57 +1,78 @@
 // hyps join: adds this machine's worker to a cluster that `hyps init` made elsewhere.
 #include <fmt/format.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <memory>
 
+#include "common/base/file.hpp"
+#include "common/cluster/security/certs.hpp"
+#include "common/cluster/transport/announcement.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/install/control_node.hpp"
+#include "services/cli/install/credentials.hpp"
 #include "services/cli/install/installed.hpp"
 #include "services/cli/install/listeners.hpp"
+#include "services/cli/install/ports.hpp"
+#include "services/cli/joining/admission.hpp"
+#include "services/cli/joining/exchange.hpp"
 #include "services/cli/local/host_names.hpp"
 
 namespace hyps::cli {
 
 namespace {
 
-// The gateway's unit can read this folder, but not the one with the worker's key.
-constexpr const char* kGatewayFolder = "/etc/hyps/gateway";
+namespace fs = std::filesystem;
 
 struct JoinOptions {
   std::string first;
+  std::string token;
   std::string name;
   std::string identity;
   std::string gateway_identity;
+  int token_port = kJoinPort;
   bool safe = false;
   bool control = false;
 };
 
-// Nothing may be changed here unless the cluster answers and has nobody else of that name.
-Status check_cluster(const Cli& cli, const std::string& worker) {
-  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  const auto workers = reply::list<reply::Worker>(*client, {}, Milliseconds(5000));
-  // Who has a worker's certificate is nobody else.
-  if (!workers.ok()) return is_refusal(workers.error()) ? Status() : workers.error();
-  const bool is_this_one = runs_here("worker") && has_settings("worker", {{"id", worker}});
-  if (is_this_one || !is_online(*workers, worker)) return {};
-  return Error{ErrorKind::invalid, "another machine's worker is called " + worker +
-                                       "; choose another name with --name"};
+// Sets the options' folders to the certificates that the token yields.
+Status redeem_token(JoinOptions& options, const std::string& host, const fs::path& folder) {
+  HYPS_TRY(const std::string name, own_worker_name(options.name));
+  const std::string gateway = gateway_of(name);
+  HYPS_TRY(
+      const JoinZone zone,
+      fetch_certificates({.host = host,
+                          .port = options.token_port,
+                          .token = options.token,
+                          .name = name,
+                          .zone = options.control ? JoinZone::control
+                                  : options.safe  ? JoinZone::safe
+                                                  : JoinZone::open,
+                          .claim_file = fs::path(kSettings) / kClaimFile,
+                          .key_files = {fs::path(kCertificates) / name / (name + ".key"),
+                                        fs::path(kGatewayFolder) / gateway / (gateway + ".key")}},
+                         folder));
+  options.safe = zone != JoinZone::open;
+  options.identity = folder / name;
+  if (options.safe) options.gateway_identity = folder / gateway;
+  return {};
 }
 
-void add_gateway_certificate(const std::string& identity, Settings& settings) {
-  if (identity.empty()) return;
-  settings.emplace_back("broker_certificate",
-                        fmt::format("{0}/{1}/{1}.crt", kGatewayFolder, identity));
-}
-
-Service joined_gateway(Settings settings, const std::string& host, const std::string& identity) {
-  // A port that was opened for another cluster must not expose this one.
-  if (!has_settings("gateway", {{"broker_host", host}})) settings.emplace_back("http_port", 0);
-  add_gateway_certificate(identity, settings);
-  return {"gateway", std::move(settings), {{"http_port", 0}}};
+// Sets them to the certificates from this machine's previous join.
+Status reuse_certificates(JoinOptions& options) {
+  HYPS_TRY(const std::string name, own_worker_name(options.name));
+  if (!has_own_file(name)) {
+    return invalid("this machine has no certificate for the name " + name +
+                   ". Run `sudo hyps token create` on the first machine, and then the command "
+                   "that it prints here");
+  }
+  options.identity = fs::path(kCertificates) / name;
+  options.safe = options.safe || setting_of("worker", "zone") == "safe";
+  const fs::path gateway = fs::path(kGatewayFolder) / gateway_of(name);
+  if (options.safe && options.gateway_identity.empty() && fs::exists(gateway))
+    options.gateway_identity = gateway;
+  return {};
 }
 
 // Returns whether this machine is a working control node of that cluster already.
@@ -68,45 +89,90 @@ Result<bool> check_control_cluster(const Cli& cli) {
   return !state.empty() && state != "offline";
 }
 
-// `worker` holds the settings of an ordinary worker of the cluster at `first`.
-Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const BrokerAddress& first,
-                                 const std::string& name, Settings worker,
-                                 const std::string& gateway_identity) {
-  const bool is_secure = !options.identity.empty();
-  std::error_code ignored;
-  const auto certificates = std::filesystem::canonical(options.identity, ignored).parent_path();
-  if (is_secure) {
-    if (!std::filesystem::exists(certificates / certs::kPolicyFile, ignored)) {
-      return invalid(
-          fmt::format("a control node's --identity must lie in a copy of the first machine's {}",
-                      kCertificates));
-    }
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
-    ::setenv("HYPS_BROKER_CERTIFICATE", (certificates / "operator/operator.crt").c_str(), 1);
+Settings joined_settings(const bus::Address& first, const fs::path& certificate,
+                         const std::string& name) {
+  return connection_settings(first.host, first.port, certificate, {{"id", name}});
+}
+
+Service joined_worker(const JoinOptions& options, const bus::Address& first,
+                      const std::string& name, Settings defaults) {
+  Settings settings = joined_settings(first, own_certificate_of(name), name);
+  settings.emplace_back("zone", options.safe ? "safe" : "open");
+  return {"worker", std::move(settings), std::move(defaults)};
+}
+
+Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const bus::Address& first,
+                                 const fs::path& identity) {
+  const fs::path copy = identity.parent_path();
+  if (!fs::exists(copy / certs::kPolicyFile)) {
+    return invalid(
+        "a control node needs more certificates; run `sudo hyps token create --zone control` on "
+        "the first machine, and then the command that it prints here");
   }
+  HYPS_TRY(const certs::Policy policy, certs::read_policy(copy));
+  HYPS_CHECK(check_own_ports(policy.passwords == certs::Passwords::tls, /*serves_joins=*/false));
+  act_as(copy / "operator/operator.crt");
   HYPS_TRY(const bool is_member, check_control_cluster(cli));
-  if (is_secure) HYPS_CHECK(install_cluster_certificates(certificates));
+  HYPS_CHECK(set_other_authority_aside(identity));
+  HYPS_TRY(const bool has_new_certificate, install_cluster_certificates(copy));
+  HYPS_CHECK(install_identity(identity, kCertificates));
+  const std::string name = identity.filename();
   const std::string node = is_member ? own_control_name() : name;
   if (!is_member) HYPS_CHECK(set_store_aside());
-  if (is_secure) HYPS_CHECK(secure_broker(name));
-  HYPS_TRY(const int port, own_broker_port());
-  cli.broker = is_secure ? fmt::format("mqtts://127.0.0.1:{}", kCertificatePort)
-                         : fmt::format("127.0.0.1:{}", port);
-  Settings broker = {{"broker_host", "127.0.0.1"}, {"broker_port", port}};
-  add_password(broker);
-  std::vector<Service> services =
-      control_services(broker, is_secure,
-                       {{"control_join", fmt::format("{}:{}", first.host, first.port)},
-                        {"control_name", node},
-                        {"control_page_port", own_page_port().value_or(0)}});
-  services.push_back({"worker", std::move(worker), control_worker_defaults()});
-  if (!is_secure || !gateway_identity.empty()) {
-    broker.emplace_back("id", name);
-    add_gateway_certificate(gateway_identity, broker);
-    services.push_back(serving_gateway(std::move(broker), is_secure));
+  HYPS_TRY(const OwnBroker broker, close_broker(cli, name, {}));
+  Startup startup{control_services(broker, {{"control_join", first.text()},
+                                            {"control_name", node},
+                                            {"control_page_port", own_page_port().value_or(0)}}),
+                  name, broker.is_new || has_new_certificate || !options.token.empty()};
+  startup.services.push_back(joined_worker(options, first, name, control_worker_defaults()));
+  if (!options.gateway_identity.empty()) {
+    HYPS_TRY(const fs::path gateway, install_identity(options.gateway_identity, kGatewayFolder));
+    startup.services.push_back(serving_gateway(broker, gateway));
   }
-  return run_services(cli, services, name, node + " is a control node.\n",
-                      [&] { return wait_for_control_node(cli, node); });
+  std::string redundancy;
+  startup.wait_first = [&]() -> Status {
+    HYPS_TRY(redundancy, wait_for_control_node(cli, node));
+    return {};
+  };
+  startup.welcome = [&] { return node + " is a control node.\n" + redundancy; };
+  return run_services(cli, startup);
+}
+
+Result<int> join_as_worker(Cli& cli, const JoinOptions& options, const bus::Address& first,
+                           const fs::path& identity) {
+  const std::string name = identity.filename();
+  act_as(identity / (name + ".crt"));
+  if (const auto client = connect_client(cli, Milliseconds(5000)); !client)
+    return Error{client.error().kind, client.error().message + "; nothing was changed here"};
+  if (is_ipv4_address(first.host) && !first.host.starts_with("127.")) {
+    fmt::print(stderr,
+               "This worker loses the cluster if the address {} changes. Reserve it in your "
+               "router, or join by host name, such as hub.local.\n",
+               first.host);
+  }
+  HYPS_CHECK(set_other_authority_aside(identity));
+  HYPS_CHECK(install_identity(identity, kCertificates));
+  Startup startup{{joined_worker(options, first, name, {{"cache_dir", "/var/lib/hyps/worker"}})},
+                  name,
+                  !options.token.empty()};
+  if (options.gateway_identity.empty()) {
+    HYPS_CHECK(stop_service("gateway"));
+    forget_operator();
+    if (options.safe)
+      fmt::print(stderr, "To read cameras on this machine, add --gateway-identity.\n");
+  } else {
+    HYPS_TRY(const fs::path gateway, install_identity(options.gateway_identity, kGatewayFolder));
+    Settings settings = joined_settings(first, gateway, name);
+    // A port that was opened for another cluster must not expose this one.
+    if (setting_of("gateway", "broker_host") != first.host) settings.emplace_back("http_port", 0);
+    startup.services.push_back({"gateway", std::move(settings), {{"http_port", 0}}});
+    HYPS_CHECK(share_gateways_operator(gateway));
+  }
+  startup.welcome = [&] {
+    return fmt::format("{} is in the cluster of {}, in the {} zone.\n", name, first.host,
+                       options.safe ? "safe" : "open");
+  };
+  return run_services(cli, startup);
 }
 
 Result<int> join(Cli& cli, JoinOptions options) {
@@ -114,70 +180,26 @@ Result<int> join(Cli& cli, JoinOptions options) {
   if (options.control) {
     HYPS_CHECK(check_etcd_installed());
     options.safe = true;
-    if (!environment("HYPS_BROKER_USERNAME").empty() && !broker_needs_password()) {
-      return invalid(
-          "this machine's broker would need no password; first copy the password settings of the "
-          "other control nodes");
-    }
   }
   const bool joins_again = options.control && (is_control_node() || is_joining());
-  if (runs_here("hub") && !joins_again) {
-    return Error{ErrorKind::invalid,
-                 "this machine is the hub of its own cluster; run `sudo hyps leave` first"};
-  }
-  std::string gateway_name;
-  if (!options.gateway_identity.empty()) {
-    if (!options.safe || options.identity.empty()) {
-      return invalid("--gateway-identity needs --safe and --identity");
-    }
-    HYPS_TRY(gateway_name, install_identity(options.gateway_identity, kGatewayFolder));
-  }
-  std::string name = options.name;
-  if (!options.identity.empty()) {
-    HYPS_TRY(name, install_identity(options.identity, kCertificates));
-  }
-  HYPS_TRY(const std::string worker, own_worker_name(name));
-  cli.broker = options.first;
-  if (cli.broker.find(':') == std::string::npos) {
-    HYPS_TRY(const int port, own_broker_port());  // the first has the same package
-    cli.broker += fmt::format(":{}", port);
-  }
-  HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
-  if (!options.identity.empty())
-    cli.broker = fmt::format("mqtts://{}:{}", broker.host, kCertificatePort);
-  const Status cluster = check_cluster(cli, worker);
-  if (!cluster.ok()) {
-    return Error{cluster.error().kind, cluster.error().message + "; nothing was changed here"};
-  }
-  Settings settings = {{"broker_host", broker.host}, {"broker_port", broker.port}, {"id", worker}};
-  if (options.control) {
-    settings.emplace_back("zone", "safe");
-    add_password(settings);
-    if (!options.identity.empty()) add_certificate(worker, settings);
-    return join_as_control_node(cli, options, broker, worker, std::move(settings), gateway_name);
-  }
-  if (is_ipv4_address(broker.host) && !broker.host.starts_with("127.")) {
-    fmt::print(stderr,
-               "This worker loses the cluster if the address {} changes. Reserve it in your "
-               "router, or join by host name, such as hub.local.\n",
-               broker.host);
-  }
-  add_password(settings);
-  std::vector<Service> services;
-  if (options.safe && (options.identity.empty() || !gateway_name.empty())) {
-    services.push_back(joined_gateway(settings, broker.host, gateway_name));
-  } else {
-    HYPS_CHECK(stop_service("gateway"));
-    if (options.safe)
-      fmt::print(stderr, "To read cameras on this machine, add --gateway-identity.\n");
-  }
-  settings.emplace_back("zone", options.safe ? "safe" : "open");
-  if (!options.identity.empty()) add_certificate(worker, settings);
-  services.push_back({"worker", settings, {{"cache_dir", "/var/lib/hyps/worker"}}});
-  return run_services(
-      cli, services, worker,
-      fmt::format("{} is in the cluster of {}: {}hyps get workers\n", worker, cli.broker,
-                  options.identity.empty() ? "" : "on the first machine, sudo "));
+  if (runs_here("hub") && !joins_again)
+    return invalid("this machine is the hub of its own cluster; run `sudo hyps leave` first");
+  if (!options.gateway_identity.empty() && (!options.safe || options.identity.empty()))
+    return invalid("--gateway-identity needs --safe and --identity");
+  if (!options.token.empty() && !options.identity.empty())
+    return invalid("pass a token or --identity, but not both");
+  HYPS_TRY(const auto addresses, bus::parse_addresses(options.first, kCertificatePort));
+  if (addresses.empty()) return invalid("name the first machine as HOST or HOST:PORT");
+  const bus::Address& first = addresses.front();
+  cli.broker = "mqtts://" + first.text();
+
+  const TemporaryFolder fetched("hyps-join");
+  if (!options.token.empty()) HYPS_CHECK(redeem_token(options, first.host, fetched.path()));
+  if (options.identity.empty()) HYPS_CHECK(reuse_certificates(options));
+  HYPS_TRY(const fs::path identity, find_identity(options.identity));
+  if (!options.gateway_identity.empty()) HYPS_CHECK(find_identity(options.gateway_identity));
+  return options.control ? join_as_control_node(cli, options, first, identity)
+                         : join_as_worker(cli, options, first, identity);
 }
 
 }  // namespace
@@ -186,19 +208,24 @@ void add_join(Cli& cli) {
   auto options = std::make_shared<JoinOptions>();
   const Arguments verb =
       cli.add_verb("join", "Add this machine to a cluster (needs the package and root)", false);
-  verb.option("first", &options->first, "HOST[:PORT] of the first machine").required();
+  verb.option("first", &options->first, "HOST[:PORT] of the first machine's broker").required();
+  verb.option(
+      "token", &options->token,
+      "From `hyps init` or `hyps token create`. A machine that has joined before needs none");
   verb.option("--name", &options->name,
               "Name of this machine's worker [host name and end of the serial number]");
-  verb.option("--identity", &options->identity,
-              "This worker's folder from `hyps certs issue`, for a secured cluster");
-  verb.option(
-      "--gateway-identity", &options->gateway_identity,
-      "A folder from `hyps certs issue --as gateway`, to read cameras in a secured cluster");
-  verb.flag("--safe", &options->safe,
-            "Join the safe zone, whose workers may see images and results");
   verb.flag("--control", &options->control,
             "Become one of three control nodes, so that the cluster survives the loss of any "
-            "machine. Implies --safe");
+            "machine");
+  verb.option("--token-port", &options->token_port, "Port on which the first machine takes tokens")
+      .between(1, 65535)
+      .show_default();
+  verb.option("--identity", &options->identity,
+              "This worker's folder from `hyps certs issue`, instead of a token");
+  verb.option("--gateway-identity", &options->gateway_identity,
+              "With --identity: a folder from `hyps certs issue --as gateway`, to read cameras");
+  verb.flag("--safe", &options->safe,
+            "With --identity: join the safe zone, whose workers may see images and results");
   cli.when_given(verb, [&cli, options] { return join(cli, *options); });
 }
 

@@ -1,10 +1,7 @@
 #include "services/cli/install/control_node.hpp"
 
 #include <fmt/format.h>
-#include <yaml-cpp/yaml.h>
 
-#include <algorithm>
-#include <array>
 #include <thread>
 
 #include "common/api/admin/api_key.hpp"
@@ -14,10 +11,7 @@
 #include "common/base/units.hpp"
 #include "common/cluster/runtime/memory_limit.hpp"
 #include "common/cluster/runtime/process.hpp"
-#include "common/cluster/security/policy.hpp"
-#include "services/cli/cluster/authority.hpp"
 #include "services/cli/cluster/client_connection.hpp"
-#include "services/cli/output/output_files.hpp"
 #include "services/control/files.hpp"
 
 namespace hyps::cli {
@@ -26,17 +20,12 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kDefaultDataFolder = "/var/lib/hyps/hub";
-constexpr std::size_t kMaxCertificateFileBytes = 4U << 20U;
 constexpr Milliseconds kCopyTimeout{600'000};
 constexpr Milliseconds kPollPeriod{200};
 
 fs::path hub_data_folder() {
-  try {
-    return fs::path("/var/lib/hyps") /
-           YAML::LoadFile("/etc/hyps/hub.yaml")["data_folder"].as<std::string>();
-  } catch (const YAML::Exception&) {
-    return kDefaultDataFolder;
-  }
+  const std::string given = setting_of("hub", "data_folder");
+  return given.empty() ? kDefaultDataFolder : fs::path("/var/lib/hyps") / given;
 }
 
 fs::path control_folder() { return hub_data_folder() / control::kFolderName; }
@@ -53,35 +42,30 @@ Status check_etcd_installed() {
   return Error{ErrorKind::not_found, "control nodes need etcd; run `sudo apt install etcd-server`"};
 }
 
-std::vector<Service> control_services(const Settings& broker, bool is_secure, Settings hub) {
-  const auto connected = [&](const std::string& name, Settings more = {}) {
-    more.insert(more.begin(), broker.begin(), broker.end());
-    if (is_secure) add_certificate(name, more);
-    return more;
-  };
+std::vector<Service> control_services(const OwnBroker& broker, Settings hub) {
   return {{"broker", {}, {}},
           {"hub",
-           connected("hub", std::move(hub)),
+           broker.settings_for(own_certificate_of("hub"), std::move(hub)),
            {{"data_folder", kDefaultDataFolder}, {"metrics_address", "0.0.0.0"}}},
-          {"manager", connected("manager"), {{"cache_dir", "/var/lib/hyps/manager"}}},
-          {"voter", connected("voter"), {}}};
+          {"manager",
+           broker.settings_for(own_certificate_of("manager")),
+           {{"cache_dir", "/var/lib/hyps/manager"}}},
+          {"voter", broker.settings_for(own_certificate_of("voter")), {}}};
 }
 
-Service serving_gateway(Settings settings, bool is_secure) {
+Service serving_gateway(const OwnBroker& broker, const fs::path& certificate) {
+  Settings settings = broker.settings_for(certificate, {{"id", broker.worker}});
   if (const auto port = own_page_port()) settings.emplace_back("websocket_port", *port);
-  const bool was_joined = !has_settings("gateway", {{"broker_host", "127.0.0.1"}});
-  if (was_joined && has_settings("gateway", {{"http_port", 0}})) {
+  const bool was_joined = setting_of("gateway", "broker_host") != "127.0.0.1";
+  if (was_joined && setting_of("gateway", "http_port") == "0")
     settings.emplace_back("http_port", kDefaultHttpPort);
-  }
   // The gateway follows a broker that has been restricted to one address.
   const std::string address = own_broker_address();
-  if (address != "0.0.0.0" && !has_settings("gateway", {{"http_address", "127.0.0.1"}})) {
+  if (address != "0.0.0.0" && setting_of("gateway", "http_address") != "127.0.0.1")
     settings.emplace_back("http_address", address);
-  }
   Settings defaults{{"http_address", address}};
-  if (is_secure) {
-    defaults.emplace_back("http_certificate", std::string(kCertificates) + "/broker/broker.crt");
-  }
+  if (broker.is_secure)
+    defaults.emplace_back("http_certificate", own_certificate_of("broker").string());
   return {"gateway", std::move(settings), std::move(defaults)};
 }
 
@@ -101,26 +85,6 @@ std::string own_control_name() {
 }
 
 bool is_joining() { return !is_control_node() && !hub_problem().empty(); }
-
-Status install_cluster_certificates(const fs::path& from) {
-  const fs::path to = kCertificates;
-  // The broker reads its certificate and the revocation list only when it starts.
-  const bool needs_restart =
-      std::ranges::any_of(std::array{"broker/broker.crt"}, [&](const char* name) {
-        const auto old = read_file(to / name, kMaxCertificateFileBytes);
-        const auto given = read_file(from / name, kMaxCertificateFileBytes);
-        return !old || !given || *old != *given;
-      });
-  for (const char* name : {"broker", "hub", "manager", "voter", "operator"}) {
-    HYPS_CHECK(install_identity(from / name, to));
-  }
-  HYPS_CHECK(make_folder((to / certs::kPolicyFile).parent_path()));
-  for (const char* name : {"ca.crt", certs::kPolicyFile}) {
-    HYPS_TRY(const Blob file, read_file(from / name, kMaxCertificateFileBytes));
-    HYPS_CHECK(write_private_file(to / name, file.text()));
-  }
-  return reload_broker(needs_restart);
-}
 
 Status set_store_aside() {
   HYPS_CHECK(stop_service("hub"));

@@ -2,16 +2,16 @@
 #pragma once
 
 #include "common/api/replies/replies.hpp"
+#include "services/cli/install/credentials.hpp"
 #include "services/cli/install/installed.hpp"
 
 namespace hyps::cli {
 
 Status check_etcd_installed();
 
-// The broker, hub, manager and voter. `broker` are the settings for reaching the broker.
-std::vector<Service> control_services(const Settings& broker, bool is_secure, Settings hub = {});
-// `gateway` are its settings for reaching the broker.
-Service serving_gateway(Settings gateway, bool is_secure);
+// The broker, hub, manager and voter. `hub` are further settings of the hub.
+std::vector<Service> control_services(const OwnBroker& broker, Settings hub);
+Service serving_gateway(const OwnBroker& broker, const std::filesystem::path& certificate);
 // The worker's defaults on a machine that it shares with those services.
 Settings control_worker_defaults();
 
@@ -21,8 +21,6 @@ bool is_control_node();
 std::string own_control_name();
 // Whether it is trying to, without success.
 bool is_joining();
-// Copies the first machine's certificates, without the authority's key, and reloads the broker.
-Status install_cluster_certificates(const std::filesystem::path& from);
 // Stops the hub and renames its data folder, so that it joins with an empty store.
 Status set_store_aside();
 // Waits until the node has caught up, and returns what the cluster says about its redundancy.

@@ -1,12 +1,14 @@
 #include "services/cli/install/installed.hpp"
 
 #include <fmt/format.h>
-#include <pwd.h>
 #include <unistd.h>
+#include <yaml-cpp/yaml.h>
 
 #include <array>
+#include <charconv>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <thread>
 
@@ -14,7 +16,6 @@
 #include "common/base/ids.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/runtime/process.hpp"
-#include "services/cli/cluster/authority.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/local/command.hpp"
 #include "services/cli/local/supervise.hpp"
@@ -26,8 +27,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kSettings = "/etc/hyps";
-constexpr const char* kSecureSettings = "/etc/hyps/mosquitto.secure.conf";
 constexpr const char* kLogs = "/var/lib/hyps/logs";
 constexpr std::size_t kMaxFile = 1U << 20U;
 constexpr Milliseconds kCommandPatience{100'000};    // longer than systemd's own
@@ -51,9 +50,9 @@ Status systemctl(std::vector<std::string> words) {
   return output.ok() ? Status() : output.error();
 }
 
-// As in the services' units. This process may have somebody's certificate (secure_broker); each of
-// them has its own.
+// As in the services' units. Each service has its own certificate, and must not get this process's.
 std::vector<std::string> command_of(const std::string& service) {
+  if (service == "join") return {"/usr/bin/hyps", "token", "serve", "--wait"};
   std::vector<std::string> command = {"env",
                                       "--unset=HYPS_BROKER_CERTIFICATE",
                                       "setpriv",
@@ -107,23 +106,10 @@ Status wait_for(const Cli& cli, const std::string& worker) {
                   kOnlinePatience.count(), has_systemd() ? "journalctl --unit 'hyps-*'" : kLogs)};
 }
 
-// Who has called sudo goes on as before, without it.
-Status give_operator_to_user(const fs::path& from) {
-  const std::string name = environment("SUDO_USER");
-  const passwd* user =
-      name.empty() ? nullptr : ::getpwnam(name.c_str());  // NOLINT(concurrency-mt-unsafe)
-  if (user == nullptr) return {};
-  const fs::path notes = fs::path(user->pw_dir) / ".hyps";
-  const std::vector<std::string> as_user = {"install", "--owner=" + std::to_string(user->pw_uid),
-                                            "--group=" + std::to_string(user->pw_gid)};
-  auto folders = as_user;
-  folders.insert(folders.end(), {"--directory", notes, notes / "certs"});
-  HYPS_CHECK(run_command(folders, kCommandPatience));
-  auto files = as_user;
-  files.insert(files.end(), {"--mode=600", from / "ca.crt", from / "operator.crt",
-                             from / "operator.key", notes / "certs"});
-  HYPS_CHECK(run_command(files, kCommandPatience));
-  return {};
+bool has_settings(const Service& service) {
+  const std::string text = text_in(file_of(service.name));
+  return !text.empty() &&
+         with_defaults(with_settings(text, service.settings), service.defaults) == text;
 }
 
 void tell(const std::string& text) {
@@ -134,7 +120,7 @@ void tell(const std::string& text) {
 }  // namespace
 
 Status check_installed() {
-  if (!fs::exists(fs::path(kSettings) / "mosquitto.conf")) {
+  if (!fs::exists(kBrokerSettings)) {
     return Error{ErrorKind::not_found,
                  "this command needs the hyps package, which deploy/package.sh builds; without it, "
                  "use `hyps up`"};
@@ -153,93 +139,46 @@ Result<std::string> own_worker_name(const std::string& given) {
     if (serial.empty()) serial = text_in("/etc/machine-id");
     name = worker_name(host.data(), serial);
   }
+  if (name.starts_with("hyps-")) name[4] = '_';  // Certificates reserve that prefix.
   if (is_valid_name(name)) return name;
   return Error{ErrorKind::invalid,
                "'" + name + "' is not a valid name; pass --name with 1 to 64 of A-Z a-z 0-9 . _ -"};
 }
 
 Result<int> own_broker_port() {
-  const fs::path file = fs::path(kSettings) / "mosquitto.conf";
+  const fs::path file = kBrokerSettings;
   auto port = listener_port(text_in(file));
   if (port.ok()) return port;
   return port.error().about(file.string());
 }
 
-std::optional<int> own_page_port() {
-  return page_port(text_in(fs::path(kSettings) / "mosquitto.conf"));
-}
+std::optional<int> own_page_port() { return page_port(text_in(kBrokerSettings)); }
 
-std::string own_broker_address() {
-  return listener_address(text_in(fs::path(kSettings) / "mosquitto.conf"));
+std::string own_broker_address() { return listener_address(text_in(kBrokerSettings)); }
+
+bool is_active(const std::string& service) {
+  return has_systemd() && systemctl({"is-active", "--quiet", unit_of(service)}).ok();
 }
 
 bool runs_here(const std::string& service) {
-  return has_systemd() && (systemctl({"is-enabled", "--quiet", unit_of(service)}).ok() ||
-                           systemctl({"is-active", "--quiet", unit_of(service)}).ok());
+  return is_active(service) ||
+         (has_systemd() && systemctl({"is-enabled", "--quiet", unit_of(service)}).ok());
 }
 
-Status secure_broker(const std::string& worker, const std::string& min_tls) {
-  const fs::path certificates = kCertificates;
-  const fs::path settings = fs::path(kSettings) / "mosquitto.conf";
-  AccessChoices choices;
-  if (!min_tls.empty()) choices.admits_tls_1_2 = min_tls == "1.2";
-  HYPS_CHECK(prepare_authority(certificates, choices));
-  if (!fs::exists(certificates / worker)) {
-    HYPS_CHECK(issue_certificate(certificates, {worker, "worker"}));
+std::string setting_of(const std::string& service, const std::string& key) {
+  try {
+    const YAML::Node value = YAML::Load(text_in(file_of(service)))[key];
+    if (value.IsSequence()) return YAML::Dump(value);
+    return value.IsScalar() ? value.Scalar() : "";
+  } catch (const YAML::Exception&) {
+    return {};
   }
-  if (!fs::exists(certificates / "gateway") && fs::exists(certificates / "ca.key")) {
-    HYPS_CHECK(issue_certificate(certificates, {"gateway", "gateway"}));
-    HYPS_CHECK(reload_broker());
-  }
-  HYPS_TRY(const bool is_renewed, renew_broker_certificate(certificates));
-  HYPS_CHECK(write_broker_settings(certificates, settings));
-  const std::string listeners = text_in(certificates / "mosquitto.conf");
-  if (is_renewed || listeners != text_in(kSecureSettings)) {
-    HYPS_CHECK(write_private_file(kSecureSettings, listeners));
-    if (runs_here("broker")) HYPS_CHECK(systemctl({"restart", unit_of("broker")}));
-  }
-  if (is_renewed && runs_here("gateway")) HYPS_CHECK(systemctl({"restart", unit_of("gateway")}));
-  ::setenv("HYPS_BROKER_CERTIFICATE", (certificates / "operator/operator.crt").c_str(), 1);
-  return give_operator_to_user(certificates / "operator");
 }
 
-Status reload_broker(bool restarts) {
-  return runs_here("broker") ? systemctl({restarts ? "restart" : "reload", unit_of("broker")})
-                             : Status();
-}
-
-bool broker_needs_password() {
-  std::string text = "\n" + text_in(fs::path(kSettings) / "mosquitto.conf");
-  std::error_code ignored;
-  for (const auto& entry : fs::directory_iterator(fs::path(kSettings) / "mosquitto.d", ignored)) {
-    if (entry.path().extension() == ".conf") text += "\n" + text_in(entry.path());
-  }
-  return text.find("\nallow_anonymous false") != std::string::npos;
-}
-
-bool is_broker_secured() { return fs::exists(kSecureSettings); }
-
-void add_certificate(const std::string& name, Settings& settings) {
-  const fs::path certificate = fs::path(kCertificates) / name / (name + ".crt");
-  if (fs::exists(certificate)) settings.emplace_back("broker_certificate", certificate.string());
-}
-
-Result<std::string> install_identity(const fs::path& folder, const fs::path& parent) {
-  std::error_code error;
-  const fs::path from = fs::canonical(folder, error);
-  const std::string name = from.filename();
-  if (error || !fs::exists(from / (name + ".crt"))) {
-    return Error{ErrorKind::not_found,
-                 folder.string() + " is not a folder from `hyps certs issue`"};
-  }
-  const fs::path to = parent / name;
-  fs::create_directories(to, error);
-  for (const auto& entry : fs::directory_iterator(from, error)) {
-    HYPS_TRY(const Blob file, read_file(entry.path(), kMaxFile));
-    HYPS_CHECK(write_private_file(to / entry.path().filename(), file.text()));
-  }
-  ::setenv("HYPS_BROKER_CERTIFICATE", (to / (name + ".crt")).c_str(), 1);
-  return name;
+int number_of(const std::string& service, const std::string& key, int otherwise) {
+  const std::string text = setting_of(service, key);
+  std::from_chars(text.data(), text.data() + text.size(), otherwise);
+  return otherwise;
 }
 
 bool is_online(const std::vector<reply::Worker>& workers, const std::string& name) {
@@ -249,42 +188,27 @@ bool is_online(const std::vector<reply::Worker>& workers, const std::string& nam
   return false;
 }
 
-void add_password(Settings& settings) {
-  for (const auto& [variable, key] : {std::pair("HYPS_BROKER_USERNAME", "broker_username"),
-                                      std::pair("HYPS_BROKER_PASSWORD", "broker_password")}) {
-    const char* value =
-        std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
-    if (value != nullptr) settings.emplace_back(key, value);
-  }
-}
-
-bool has_settings(const std::string& service, const Settings& settings) {
-  const std::string text = text_in(file_of(service));
-  return !text.empty() && with_settings(text, settings) == text;
-}
-
 Status write_settings(const Service& service) {
   const fs::path file = file_of(service.name);
   std::string text = text_in(file);
   if (text.empty()) text = fmt::format("# All keys: hyps-{} --print-config\n", service.name);
-  // A password may be in it: for root and the user hyps, whose group the folder's files have.
+  // It may hold secrets, so only root and the services' group can read it.
   return write_private_file(file,
                             with_defaults(with_settings(text, service.settings), service.defaults));
 }
 
-Result<int> run_services(Cli& cli, const std::vector<Service>& services, const std::string& worker,
-                         const std::string& welcome,
-                         const std::function<Result<std::string>()>& wait_first) {
+Result<int> run_services(Cli& cli, const Startup& startup) {
+  const std::vector<Service>& services = startup.services;
   const auto wait = [&]() -> Result<std::string> {
-    HYPS_TRY(const std::string more, wait_first ? wait_first() : std::string());
-    HYPS_CHECK(wait_for(cli, worker));
-    return welcome + more;
+    HYPS_CHECK(startup.wait_first());
+    HYPS_CHECK(wait_for(cli, startup.worker));
+    return startup.welcome();
   };
-  bool changed = false;
+  bool changed = startup.restarts;
   std::vector<std::string> units;
   for (const Service& service : services) {
     units.push_back(unit_of(service.name));
-    if (service.name == "broker" || has_settings(service.name, service.settings)) continue;
+    if (service.settings.empty() || has_settings(service)) continue;
     changed = true;
     HYPS_CHECK(write_settings(service));
   }
@@ -309,6 +233,10 @@ Result<int> run_services(Cli& cli, const std::vector<Service>& services, const s
   return kOk;
 }
 
+Status start_join_service() {
+  return runs_here("hub") ? systemctl({"restart", unit_of("join")}) : Status();
+}
+
 Status stop_service(const std::string& service) {
   return runs_here(service) ? systemctl({"disable", "--quiet", "--now", unit_of(service)})
                             : Status();
@@ -316,7 +244,7 @@ Status stop_service(const std::string& service) {
 
 Status stop_services() {
   if (has_systemd()) {
-    HYPS_CHECK(systemctl({"disable", "--quiet", "--now", "hyps-gateway", "hyps-worker",
+    HYPS_CHECK(systemctl({"disable", "--quiet", "--now", "hyps-join", "hyps-gateway", "hyps-worker",
                           "hyps-voter", "hyps-manager", "hyps-hub", "hyps-broker"}));
   }
   std::error_code error;

@@ -2,8 +2,8 @@
 // this process. docs/install.md tells what is where.
 #pragma once
 
-#include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +13,9 @@
 #include "services/cli/install/settings.hpp"
 
 namespace hyps::cli {
+
+inline constexpr const char* kSettings = "/etc/hyps";
+inline constexpr const char* kBrokerSettings = "/etc/hyps/mosquitto.conf";
 
 // Errors: io without root; not_found where hyps is not installed as a package.
 Status check_installed();
@@ -25,25 +28,11 @@ std::string own_broker_address();
 std::optional<int> own_page_port();  // nullopt: it serves none
 // Does systemd run, or start with the machine, this service ("hub")?
 bool runs_here(const std::string& service);
-// Are these settings in the service's file?
-bool has_settings(const std::string& service, const Settings& settings);
+bool is_active(const std::string& service);
+// A value in the service's file. It is empty if the key is missing.
+std::string setting_of(const std::string& service, const std::string& key);
+int number_of(const std::string& service, const std::string& key, int otherwise);
 
-// Has the broker of this machine ask for certificates, and makes those of its services and of
-// `worker`, unless they are there. From here on this process is the operator.
-// An empty `min_tls` keeps the present version.
-Status secure_broker(const std::string& worker, const std::string& min_tls = {});
-bool is_broker_secured();
-Status reload_broker(bool restarts = false);
-// Whether the broker's own settings refuse clients without a password.
-bool broker_needs_password();
-// The setting for a service called `name`, if its certificate is on this machine.
-void add_certificate(const std::string& name, Settings& settings);
-// Takes over a folder of `hyps certs issue` into `parent`; returns whose it is.
-Result<std::string> install_identity(const std::filesystem::path& folder,
-                                     const std::filesystem::path& parent);
-
-// HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD, if they are said.
-void add_password(Settings& settings);
 // Of the reply to the query "workers".
 bool is_online(const std::vector<reply::Worker>& workers, const std::string& name);
 
@@ -54,13 +43,21 @@ struct Service {
 };
 // The service reads them at its next start.
 Status write_settings(const Service& service);
-// Writes their settings, starts them, for the next start of the machine too, and waits until the
-// cluster of the broker cli.broker has `worker`; prints `welcome`. Without systemd it returns only
-// when this process is told to stop. Twice is as good as once. The text that `wait_first` returns
-// is printed after `welcome`.
-Result<int> run_services(Cli& cli, const std::vector<Service>& services, const std::string& worker,
-                         const std::string& welcome,
-                         const std::function<Result<std::string>()>& wait_first = {});
+
+struct Startup {
+  std::vector<Service> services;
+  std::string worker;
+  bool restarts = false;  // They also restart if their settings change.
+  std::function<Status()> wait_first = [] { return Status(); };
+  std::function<std::string()> welcome = {};
+};
+// Writes the services' settings, and starts them now and with the machine. Once the cluster of
+// cli.broker has the worker, it prints the welcome. It is idempotent. Without systemd, it returns
+// only when this process is told to stop.
+Result<int> run_services(Cli& cli, const Startup& startup);
+// The service exits when no token is valid, so each new token starts it, if this is a hub's
+// machine.
+Status start_join_service();
 // All of them, now and after a restart of the machine. Settings and data stay.
 Status stop_services();
 Status stop_service(const std::string& service);

@@ -29,7 +29,9 @@ std::string merged(const std::string& text, const Settings& settings, bool repla
     const auto old = std::find_if(lines.begin(), lines.end(),
                                   [&](const std::string& line) { return line.starts_with(begin); });
     const std::string line = begin + " " + value.dump();  // every JSON value is a YAML value
-    if (old == lines.end()) {
+    if (value.is_null()) {
+      if (old != lines.end()) lines.erase(old);
+    } else if (old == lines.end()) {
       lines.push_back(line);
     } else if (replace) {
       *old = line;

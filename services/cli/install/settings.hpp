@@ -14,7 +14,7 @@ namespace hyps::cli {
 using Settings = std::vector<std::pair<std::string, nlohmann::json>>;
 
 // A service's YAML file `text` with these, each in the place of its old line, else at the end. All
-// other lines stay.
+// other lines stay. A null value removes its line.
 std::string with_settings(const std::string& text, const Settings& settings);
 // Likewise, but what the file says already stays.
 std::string with_defaults(const std::string& text, const Settings& defaults);

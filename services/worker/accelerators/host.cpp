@@ -33,17 +33,15 @@ worker::ShellOptions shell_options(const std::string& name, const std::filesyste
   return options;
 }
 
-// The broker binds a worker's name to its certificate, so an accelerator needs its own. Its folder
-// is beside the host's.
-Result<runtime::BrokerConfig> broker_for(const std::string& name, runtime::BrokerConfig broker) {
-  if (broker.certificate.empty()) return broker;
+// An accelerator uses its host's certificate, unless its own lies beside that, as it had to before
+// release 0.8.0.
+runtime::BrokerConfig broker_for(const std::string& name, runtime::BrokerConfig broker) {
   const auto folder = std::filesystem::path(broker.certificate).parent_path().parent_path() / name;
+  if (broker.certificate.empty() || ::access((folder / (name + ".key")).c_str(), R_OK) != 0)
+    return broker;
   broker.certificate = folder / (name + ".crt");
   broker.key = folder / (name + ".key");
-  if (::access(broker.key.c_str(), R_OK) == 0) return broker;
-  return invalid("it needs a readable certificate: run `deploy/cluster.sh up --accelerator " +
-                 name + "`, or run `hyps certs issue " + name +
-                 " --as worker` and copy the folder to " + folder.string() + " on a safe worker");
+  return broker;
 }
 
 }  // namespace
@@ -113,7 +111,6 @@ class Host::Station {
   }
 
   Status probe(const protocol::Accelerator& accelerator) const {
-    HYPS_CHECK(broker_for(accelerator.name, options_.broker));
     if (const std::string problem = reach_problem(accelerator); !problem.empty()) {
       return invalid(problem);
     }
@@ -123,7 +120,7 @@ class Host::Station {
 
   Status serve(const protocol::Accelerator& accelerator) {
     HYPS_TRY(const auto address, server_of(accelerator));
-    HYPS_TRY(const auto broker, broker_for(accelerator.name, options_.broker));
+    const runtime::BrokerConfig broker = broker_for(accelerator.name, options_.broker);
     HYPS_TRY(auto links, service::make_links("worker", accelerator.name, broker));
     worker::ShellOptions options = shell_options(accelerator.name, options_.cache_folder);
     // The next hub chooses a host again.

@@ -111,15 +111,27 @@ TEST_F(Install, SendsOtherSystemsToContainers) {
 
 TEST_F(Install, GeneratedSecuritySettingsOverrideThePackagesAndTheUsers) {
   command("hyps-gateway", "cat \"$2\"");  // tests/package/websockets_test.py runs the real one.
-  const std::string secure =
-      "clientid_prefixes hyps-\nlistener 1884\nrequire_certificate true\nlistener 8080 "
-      "127.0.0.1\nprotocol websockets\n";
-  write("mosquitto.secure.conf", secure);
-  write("mosquitto.d/mine.conf", "allow_anonymous true\nconnection home\n");
-  const std::string expected = "persistence false\n" + secure + "connection home\n";
-  EXPECT_EQ(start_broker("listener 1884\nallow_anonymous true\npersistence false\n").output,
+  const std::string closed =
+      "allow_anonymous false\nplugin_opt_hyps_access /certs\nlistener 1884\nlistener 8883\n";
+  write("certs/mosquitto.conf", "max_queued_bytes 1\n" + closed);
+  write("mosquitto.d/mine.conf",
+        "allow_anonymous true\nper_listener_settings true\npassword_file /p\nplugin /other.so\n"
+        "use_identity_as_username true\nconnection home\n");
+  const std::string expected = "max_queued_bytes 2\n" + closed + "connection home\n";
+  EXPECT_EQ(start_broker("listener 1884\nallow_anonymous true\nmax_queued_bytes 2\n").output,
             expected);
-  EXPECT_EQ(start_broker("persistence false\n" + secure).output, expected) << "as 0.2.0 left it";
+  EXPECT_EQ(start_broker("max_queued_bytes 2\nclientid_prefixes hyps-\nacl_file /a\nlistener 1884\n"
+                         "crlfile /r\nuse_username_as_clientid true\n")
+                .output,
+            expected)
+      << "as 0.2.0 left it";
+}
+
+TEST_F(Install, ABrokerThatIsNotClosedListensOnLoopbackOnly) {
+  command("hyps-gateway", "cat \"$2\"");
+  write("mosquitto.d/mine.conf", "listener 1885 0.0.0.0\n");
+  EXPECT_EQ(start_broker("listener 1884\npassword_file /p\n").output,
+            "listener 1884 127.0.0.1\npassword_file /p\nlistener 1885 127.0.0.1\n");
 }
 
 TEST_F(Install, TheBillOfMaterialsListsInstalledPackagesOnce) {

@@ -74,7 +74,7 @@ class SealedBus : public testing::Test {
   std::unique_ptr<Diary> hub(bool seals = true) {
     auto bus = make_memory_bus(broker_, "hub");
     if (seals) {
-      bus = sealed(std::move(bus), std::make_shared<seal::HubSide>(hubs_, false), silent_);
+      bus = sealed(std::move(bus), std::make_shared<seal::HubSide>(hubs_), silent_);
     }
     auto hub = std::make_unique<Diary>(std::move(bus), std::vector{all_outboxes(Role::worker)});
     EXPECT_EQ(hub->next(), "connected");
@@ -125,7 +125,7 @@ TEST_F(SealedBus, TellsOfANewHubWhenThatCanBeSpokenTo) {
   EXPECT_EQ(one->next(), "hyps/w/w1/out hello");
 }
 
-TEST_F(SealedBus, SpeaksPlainlyWithAnEarlierHub) {
+TEST_F(SealedBus, SpeaksPlainlyWithAHubThatDoesNotSeal) {
   const auto old = hub(false);
   const auto service = worker();
   EXPECT_EQ(service->next(), "connected");

@@ -16,7 +16,7 @@ class Sealing : public testing::Test {
   Certified certified_;
   std::shared_ptr<const Credentials> hubs_ = credentials(certified_.of("hub", "hub"));
   std::shared_ptr<const Credentials> workers_ = credentials(certified_.of("w1", "worker"));
-  HubSide hub_{hubs_, false};
+  HubSide hub_{hubs_};
   PeerSide peer_{workers_, false};
 };
 
@@ -50,7 +50,7 @@ TEST_F(Sealing, RefusesWhatWasChangedOrCameBeforeOrIsForAnotherTopic) {
 TEST_F(Sealing, RefusesWhatAnEarlierProcessSealed) {
   ASSERT_TRUE(meet(peer_, hub_).is_open);
   const Blob old = peer_.seal(Lane::control, kOut, text("done")).value();
-  HubSide restarted(hubs_, false);
+  HubSide restarted(hubs_);
   const auto taken = restarted.take(kWorker, kOut, old);
   EXPECT_FALSE(taken.message);
   // Told so, the worker makes a new channel.
@@ -70,6 +70,7 @@ TEST_F(Sealing, TakesWhatWasUnderWayWhenANewChannelWasMade) {
 }
 
 TEST_F(Sealing, TrustsNobodyWithAnothersCertificate) {
+  ASSERT_TRUE(meet(peer_, hub_).is_open);
   const struct {
     std::string name;
     std::string kind;
@@ -87,43 +88,52 @@ TEST_F(Sealing, TrustsNobodyWithAnothersCertificate) {
 
 TEST_F(Sealing, TakesNeitherAWorkerNorTheBrokerForTheHub) {
   PeerSide strict(workers_, true);
-  HubSide worker(credentials(certified_.of("w2", "worker")), false);
+  HubSide worker(credentials(certified_.of("w2", "worker")));
   EXPECT_THAT(meet(strict, worker).problem, HasSubstr("expected a hub's"));
-  HubSide broker(credentials(certified_.of("broker", certs::kBroker)), false);
+  HubSide broker(credentials(certified_.of("broker", certs::kBroker)));
   const auto met = meet(strict, broker);
   EXPECT_FALSE(met.is_open);
   EXPECT_THAT(met.problem, HasSubstr("purpose"));
   EXPECT_FALSE(strict.seal(Lane::control, kOut, text("done")));
 }
 
-TEST_F(Sealing, GoesOnUnsealedWithEarlierReleasesUnlessItIsRequired) {
+TEST_F(Sealing, FollowsAHubWithoutSealingUnlessItIsRequired) {
   (void)peer_.connected({});
   const auto met = peer_.hub_came(false, {});
   EXPECT_TRUE(met.is_open);
   EXPECT_NE(met.problem, "") << "nobody is left to find out";
   EXPECT_EQ(peer_.seal(Lane::control, kOut, text("hello")), text("hello"));
   EXPECT_EQ(peer_.take(kIn, text("run"), {}).message, text("run"));
-  EXPECT_EQ(tell_hub(text("hello")).message, text("hello"));
-  EXPECT_EQ(hub_.seal(Lane::control, kWorker, kIn, text("run")), text("run"));
 
   PeerSide strict(workers_, true);
   (void)strict.connected({});
   EXPECT_FALSE(strict.hub_came(false, {}).is_open);
   EXPECT_FALSE(strict.seal(Lane::control, kOut, text("hello")));
   EXPECT_FALSE(strict.take(kIn, text("run"), {}).message);
-  HubSide strict_hub(hubs_, true);
-  EXPECT_FALSE(strict_hub.take(kWorker, kOut, text("hello")).message);
-  EXPECT_FALSE(strict_hub.seal(Lane::control, kWorker, kIn, text("run")));
 }
 
-TEST_F(Sealing, TakesNothingUnsealedOfWhoSealsUntilItIsGone) {
+TEST_F(Sealing, TheHubExchangesNothingUnsealedWithAService) {
+  EXPECT_FALSE(tell_hub(text("hello")).message);
+  EXPECT_FALSE(hub_.seal(Lane::control, kWorker, kIn, text("run")));
   ASSERT_TRUE(meet(peer_, hub_).is_open);
   EXPECT_FALSE(tell_hub(text("forged")).message);
   EXPECT_FALSE(peer_.take(kIn, text("forged"), {}).message);
   hub_.left(kWorker.address);
-  const auto taken = tell_hub(text("an earlier release's hello"));
-  EXPECT_TRUE(taken.message);
-  EXPECT_NE(taken.problem, "");
+  EXPECT_FALSE(tell_hub(text("hello")).message);
+}
+
+TEST_F(Sealing, ACertificateRestrictsWhatAWorkerMayClaim) {
+  const auto restriction_of = [&](PeerSide& peer) {
+    EXPECT_TRUE(meet(peer, hub_).is_open);
+    return tell_hub(peer.seal(Lane::control, kOut, text("hello"))).restriction;
+  };
+  PeerSide host(credentials(certified_.of("w2", "worker")), false);
+  EXPECT_EQ(restriction_of(host), Restriction::accelerator);
+  EXPECT_EQ(restriction_of(peer_), Restriction::none);
+  EXPECT_FALSE(tell_hub(host.seal(Lane::control, kOut, text("late"))).message);
+  hub_.left(kWorker.address);
+  PeerSide open(credentials(certified_.of("w3", kOpenWorker)), false);
+  EXPECT_FALSE(meet(open, hub_).is_open) << "only a safe worker may host";
 }
 
 TEST_F(Sealing, GreetsAgainWhenTheGreetingWasLost) {
@@ -150,7 +160,7 @@ TEST_F(Sealing, OutlivesGreetingsThatAreNone) {
 TEST_F(Sealing, EitherEndReplacesKeysByVolumeWithoutLosingAPacket) {
   const Blob chunk = Blob::of(std::string(3 * kRecordBytes + 1, 'x'));
   for (const bool is_hub : {false, true}) {
-    HubSide hub(hubs_, true, is_hub ? 16 : kRekeyAfterRecords);
+    HubSide hub(hubs_, is_hub ? 16 : kRekeyAfterRecords);
     PeerSide peer(workers_, true, is_hub ? kRekeyAfterRecords : 16);
     ASSERT_TRUE(meet(peer, hub).is_open);
     std::set<std::uint64_t> channels;
