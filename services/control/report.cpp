@@ -56,8 +56,8 @@ bus::Announcement report_as_leader(const Roster& roster, const NodeStates& state
   }
   if (roster.peers.size() < kControlNodes) {
     add_problem(
-        "three control nodes are needed to survive a failure; add one with `sudo hyps join " +
-        roster.peers.front().host + " --control`");
+        "three control nodes are needed to survive a failure; to add one, run `sudo hyps token "
+        "create --zone control` on the first machine");
   }
   report.survives_failure = report.problem.empty();
   return report;

@@ -31,8 +31,8 @@ begin() { # PAGE
     README | tutorial | install | recovery | first-camera) ;;
     *)
       hyps init
-      hyps join 127.0.0.1 --safe --name w2
-      hyps join 127.0.0.1 --safe --name w3
+      hyps join 127.0.0.1 TOKEN --name w2
+      hyps join 127.0.0.1 TOKEN --name w3
       hyps deploy models/shapes.onnx
       hyps infer photo.jpg
       ;;
@@ -43,8 +43,6 @@ begin() { # PAGE
 # An installed cluster: the broker's settings, and those that `hyps init` and `hyps join` write.
 settings() { # FILE ID MORE…
   printf '%s\n' "id: $2" "broker_port: $BROKER" "${@:3}" >"$SANDBOX/etc/hyps/$1.yaml"
-  [[ -z ${HYPS_BROKER_USERNAME:-} ]] ||
-    printf '%s\n' "broker_username: $HYPS_BROKER_USERNAME" "broker_password: $HYPS_BROKER_PASSWORD" >>"$SANDBOX/etc/hyps/$1.yaml"
 }
 declare -A pids=()
 service() { # start|stop|restart NAME
@@ -111,16 +109,15 @@ hyps() {
       for name in broker hub manager voter gateway worker; do service restart $name; done
       online w1
       ;;
-    join*) # FIRST [--safe] [--name NAME]
+    join*) # FIRST TOKEN [--name NAME]
       knows "$(command hyps join --help)" "$@"
-      local name=w2 zone=open words=$*
+      local name=w2 words=$*
       [[ $words != *--name* ]] || name=${words##*--name }
-      [[ $words != *--safe* ]] || zone=safe
-      settings "worker-$name" "$name" 'memory: 64M' "zone: $zone" "cache_dir: $SANDBOX/var/lib/hyps/$name"
+      settings "worker-$name" "$name" 'memory: 64M' 'zone: safe' "cache_dir: $SANDBOX/var/lib/hyps/$name"
       service restart "worker-$name"
       online "$name"
       ;;
-    certs*) # the machine's authority is this sandbox's
+    certs* | token*) # the machine's authority is this sandbox's
       local certs=$SANDBOX/etc/hyps/certs
       [[ -e $certs ]] || command hyps certs init --folder "$certs"
       command hyps "$@" --folder "$certs"
@@ -214,7 +211,7 @@ docker() {
       knows "$(docker-compose "$4" --help)" "${@:5}"
       if [[ $4 == up && -z ${pids[hub]:-} ]]; then
         hyps init
-        for name in worker{1,2,3}; do hyps join 127.0.0.1 --safe --name "$name"; done
+        for name in worker{1,2,3}; do hyps join 127.0.0.1 TOKEN --name "$name"; done
       fi
       ;;
     *) knows "$(command docker "$1" --help)" "${@:2}" ;;

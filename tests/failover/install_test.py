@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """The commands of docs/failover.md, on three machines with the package's files but no systemd."""
+import json
+import re
 import subprocess
 import unittest
 from pathlib import Path
 
-from machines import BIN, ROOT, Site, isolate, run, wait_until
+from machines import BIN, ROOT, Site, isolate, wait_until
 
 INSTALL = f"""
 for folder in etc usr var/lib; do
@@ -54,45 +56,36 @@ class Installed:
 
 
 class Installation(unittest.TestCase):
-    def apply_policy(self, first, *others):
-        """Does what hyps-policy.path does under systemd."""
-        pending = "/var/lib/hyps/hub/control/policy"
-        for node in others:
-            wait_until(lambda: node.read(pending) == first.read("/etc/hyps/certs/policy"),
-                       "the policy")
-            self.assertIn("has the new access list", node.hyps("certs", "apply", pending))
-            for name in "/etc/hyps/certs/acl", "/etc/hyps/certs/revoked.crl":
-                self.assertEqual(node.read(name), first.read(name))
-
-    def test_a_secured_cluster_gains_replaces_and_loses_control_nodes(self):
+    def test_a_cluster_gains_replaces_and_loses_control_nodes(self):
         with Site() as site:
             first, second, third = map(Installed, site.machines)
             star = ROOT / "models/images/star.jpg"
-            self.assertIn("is now the cluster's hub", first.keep_running("init", "--secure"))
+            safe = re.search(r"sudo hyps (join .*)", first.keep_running("init"))[1].split()
             self.assertIn("is ready", first.hyps("deploy", ROOT / "models/shapes.onnx"))
-            for name in "pi1", "pi2", "pi3":
-                first.hyps("certs", "issue", name, "--as", "worker")
-                first.hyps("certs", "issue", f"{name}-gateway", "--as", "gateway")
-            run("pkill", "-HUP", "-x", "mosquitto")  # The only one so far.
+            self.assertIn("--zone control", second.hyps(*safe, "--control"))
+            self.assertIn("in the safe zone", second.keep_running(*safe))
+            self.assertIn(" star ", second.hyps("infer", star))
+            second.machine.kill("hyps")
 
-            def join(node, name, address):
-                run("cp", "-r", f"{first.root}/etc/hyps/certs", f"{node.root}/etc/carried")
-                return node.keep_running("join", address, "--control", "--identity",
-                                         f"/etc/carried/{name}", "--gateway-identity",
-                                         f"/etc/carried/{name}-gateway")
-            self.assertIn("three control nodes are needed", join(second, "pi2", "10.77.0.1"))
-            self.assertIn("now survives", join(third, "pi3", "10.77.0.1"))
-            self.assertIn("other control nodes", first.hyps("certs", "issue", "alice"))
-            self.apply_policy(first, second, third)
-            self.assertIn("user alice", third.read("/etc/hyps/certs/acl"))
-            first.hyps("certs", "revoke", "alice")
-            self.apply_policy(first, second, third)
-            self.assertNotIn("user alice", third.read("/etc/hyps/certs/acl"))
+            control = first.hyps("token", "create", "--zone", "control").split()[2:]
+            self.assertIn("three control nodes are needed", second.keep_running(*control))
+            self.assertIn("now survives", third.keep_running(*control))
+            self.assertEqual(third.read("/etc/hyps/certs/ca.key"), "")
+
+            password = json.loads(first.hyps("access", "add", "alice", "-o", "json"))["password"]
+
+            def admits_alice(node):
+                return subprocess.run(["mosquitto_pub", "-h", node.machine.address, "-p", "1884",
+                                       "-u", "alice", "-P", password, "-t", "hers", "-n"],
+                                      stderr=subprocess.DEVNULL).returncode == 0
+            wait_until(lambda: admits_alice(second) and admits_alice(third), "the password")
+            first.hyps("access", "revoke", "alice")
+            wait_until(lambda: not admits_alice(second) and not admits_alice(third), "its end")
 
             first.machine.kill("hyps")
             self.assertIn(" star ", second.hyps("infer", star))
             wait_until(lambda: "c1 offline" in third.hyps("get", "status"), "the status")
-            said = join(first, "pi1", "10.77.0.2")
+            said = first.keep_running("join", "10.77.0.2", "--control")
             self.assertIn("earlier store is now", said)
             self.assertIn("now survives", said)
 

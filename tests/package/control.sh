@@ -6,17 +6,21 @@ source /root/machine.sh
 
 hyps init
 hyps deploy shapes.onnx
+cp -a /etc/hyps/certs /root/certs
 for node in 1 2; do
-  printf 'listener 190%s\nallow_anonymous true\nset_tcp_nodelay true\n' $node >/root/broker$node.conf
+  sed "/^listener/,\$d" /root/certs/mosquitto.conf >/root/broker$node.conf
+  printf '%s\n' 'user root' "listener 190$node" 'require_certificate true' cafile\ /root/certs/ca.crt \
+    certfile\ /root/certs/broker/broker.crt keyfile\ /root/certs/broker/broker.key >>/root/broker$node.conf
   mosquitto --daemon -c /root/broker$node.conf
-  hyps-hub --broker-port 190$node --data-folder /root/hub$node --metrics-port 0 --control-name other$node \
-    --control-port 24${node}0 --control-join 127.0.0.1:1884 2>/root/hub$node.log &
+  HYPS_SESSIONS_FOLDER=/root/hub$node hyps-hub --broker-port 190$node --broker-certificate /root/certs/hub/hub.crt \
+    --data-folder /root/hub$node --metrics-port 0 --control-name other$node \
+    --control-port 24${node}0 --control-join 127.0.0.1:8883 2>/root/hub$node.log &
 done
 eventually prints 'survives the loss' hyps get status
 expect_right_result
 
 hyps leave
-eventually prints 'NOT REDUNDANT.* offline' hyps --broker 127.0.0.1:1901 get status
+eventually prints 'NOT REDUNDANT.* offline' hyps --broker mqtts://127.0.0.1:1901 get status
 prints 'now survives the loss' hyps join 127.0.0.1:1901 --control
 # Repeating the command keeps the store.
 hyps join 127.0.0.1:1901 --control

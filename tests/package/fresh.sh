@@ -3,30 +3,40 @@
 # shellcheck source=tests/package/machine.sh
 source "$(dirname "$0")/machine.sh"
 
-dashboard_login() { # PASSWORD of four letters; prints the return code of an MQTT connect over WebSockets.
-  exec 3<>/dev/tcp/127.0.0.1/8080
-  printf '%s\r\n' 'GET /mqtt HTTP/1.1' 'Host: localhost' 'Upgrade: websocket' 'Connection: Upgrade' 'Sec-WebSocket-Version: 13' \
-    'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==' 'Sec-WebSocket-Protocol: mqtt' '' >&3
-  while read -r -t 10 line <&3 && [[ $line != $'\r' ]]; do :; done
-  printf '\x82\xa1\0\0\0\0\x10\x1f\0\x04MQTT\x04\xc2\0\x3c\0\x06hyps-t\0\x05guest\0\x04%s' "$1" >&3
-  timeout 10 od -An -tx1 -j5 -N1 <&3 | tr -d ' '
-}
+is_joinable() { [[ $(ss -Hltn 'sport = 8885') ]]; }
+is_not_joinable() { ! is_joinable; }
 
-hyps init
-eventually listens_on '*:1884' '*:8080' '*:9184' '*:32168'
+# A port that another program has is reported before anything changes.
+systemd-run --unit other mosquitto -p 8883
+eventually prints 8883 ss -Hltn
+prints 'port 8883 .* is taken' hyps init
+[[ ! -e /etc/hyps/certs ]]
+systemctl stop other
+
+prints 'sudo hyps join ' hyps init
+eventually listens_on '*:1884' '*:8883' '*:8080' '*:9184' '*:32168'
+password=$(password_of app)
+as_app=(-h 127.0.0.1 -p 1884 -u app -P "$password")
+# The port for joining is open only while a token is valid.
+eventually is_joinable
+hyps token revoke all
+eventually is_not_joinable
+token=$(hyps token create --zone open)
+prints '^open$' hyps token fetch 127.0.0.1 "${token##* }" --name untrusted --folder /root/fetched --timeout 120
 prints '^HTTP/1.1 403' curl --silent --include -H 'Upgrade: websocket' -H 'Origin: https://other.example' http://localhost:8080/
-eventually prints '^00$' dashboard_login none
 # A persistent session gets what it has missed.
-mosquitto_sub -h 127.0.0.1 -p 1884 -c -i recorder -q 1 -t missed -E
-mosquitto_pub -h 127.0.0.1 -p 1884 -q 1 -t missed -m kept
-prints '^kept$' mosquitto_sub -h 127.0.0.1 -p 1884 -c -i recorder -q 1 -t missed -C 1 -W 60
+mosquitto_sub "${as_app[@]}" -c -i recorder -q 1 -t missed -E
+mosquitto_pub "${as_app[@]}" -q 1 -t missed -m kept
+prints '^kept$' mosquitto_sub "${as_app[@]}" -c -i recorder -q 1 -t missed -C 1 -W 60
 hyps deploy shapes.onnx
 systemctl kill --kill-whom=main --signal=KILL hyps-worker
 expect_right_result
-eventually prints '"top":\[[^}]*"star"' post_image http
+expect_http http
 prints '<title>hyps</title>' curl --silent http://localhost:32168/
 # The gateway can run the command line within its sandbox.
-prints 'is ready' curl --silent --data-binary @shapes.onnx -H 'Hyps-Login: {}' \
+link=$(hyps access | sed -n 's/.*#login=//p')
+session=$(curl --silent --data '' -H "Hyps-Login: {\"link\": \"$link\"}" http://localhost:32168/dashboard/log-in)
+prints 'is ready' curl --silent --data-binary @shapes.onnx -H "Hyps-Login: $session" \
   -H "Hyps-Upload: {\"model\": \"sent.onnx\", \"files\": {\"sent.onnx\": $(stat -L -c %s shapes.onnx)}}" http://localhost:32168/dashboard/deploy
 hyps remove sent
 hyps backup monday
@@ -36,20 +46,27 @@ for ((i = 0; i < 2 * $(nproc); i++)); do systemd-run --unit "load-$i" sh -c 'whi
 eventually prints ' [0-9]+\.[0-9]x' hyps get workers
 systemctl stop 'load-*'
 
-# A reload applies the user's own settings.
-echo 'allow_anonymous false' >/etc/hyps/mosquitto.d/closed.conf
+# A reload applies the user's limits, but nothing opens the broker.
+printf '%s\n' 'allow_anonymous true' 'per_listener_settings true' >/etc/hyps/mosquitto.d/open.conf
+sed -i 's/^max_queued_messages .*/max_queued_messages 19999/' /etc/hyps/mosquitto.conf
 systemctl reload hyps-broker
-eventually prints 'password' hyps get workers
-echo 'allow_anonymous true' >/etc/hyps/mosquitto.d/closed.conf
+grep 'max_queued_messages 19999' /run/hyps-broker/proxied.conf
+expect_closed
 
-hyps init --secure --min-tls 1.2
-# An upgrade adds the topic that an earlier release's access list lacks.
-cp /etc/hyps/certs/acl /root/acl
-sed -i '/camera.+.events/d' /etc/hyps/certs/acl
+# Repeating init keeps everything, and restarts nothing.
+hub=$(systemctl show --value --property MainPID hyps-hub)
+prints "Username +home-assistant" hyps access add home-assistant
+prints "$password" hyps init --anonymous
+eventually mosquitto_sub -p 1884 -t hyps/status -C 1 -W 10
+hyps init --no-anonymous
+eventually prints 'not authori[sz]ed|bad user name' mosquitto_sub -p 1884 -t hyps/status -C 1 -W 10
+[[ $(systemctl show --value --property MainPID hyps-hub) == "$hub" ]]
+
+prints 'Username +home-assistant' hyps init --secure --min-tls 1.2 --home-assistant
 /var/lib/dpkg/info/hyps.postinst configure
-cmp /etc/hyps/certs/acl /root/acl
-expect_secure '*:32168'
-expect_https
+expect_secure '*:8884' '*:32168'
+expect_http https --cacert /etc/hyps/certs/ca.crt
+mosquitto_sub -h localhost -p 8884 --cafile /etc/hyps/certs/ca.crt -u app -P "$password" -t hyps/status -C 1 -W 60
 # An image waits for the hub, and its result for the subscriber.
 as_operator=(-h 127.0.0.1 -p 8883 -q 1 --cafile /etc/hyps/certs/ca.crt
   --cert /etc/hyps/certs/operator/operator.crt --key /etc/hyps/certs/operator/operator.key)
@@ -57,16 +74,7 @@ mosquitto_sub "${as_operator[@]}" -c -i hyps-results -t hyps/shapes/output -E
 systemctl kill --kill-whom=main --signal=KILL hyps-hub
 mosquitto_pub "${as_operator[@]}" -i hyps-camera -t hyps/shapes/input -f images/star.jpg
 prints '"state":"done"' mosquitto_sub "${as_operator[@]}" -c -i hyps-results -t hyps/shapes/output -C 1 -W 120
-prints '^tls_version tlsv1.2$' cat /etc/hyps/mosquitto.secure.conf
-[[ $(dpkg --verify hyps) != */etc/hyps/* ]]
-hyps certs issue guest
-HYPS_BROKER_CERTIFICATE=/etc/hyps/certs/guest/guest.crt eventually prints online hyps get workers
-
-# A password of the broker for the dashboard, as release 0.4.0 documented it.
-mosquitto_passwd -b /etc/hyps/certs/passwords guest look
-systemctl reload hyps-broker
-eventually prints '^00$' dashboard_login look
-if prints '^00$' dashboard_login fake; then exit 1; fi
+prints '^tls_version tlsv1.2$' cat /run/hyps-broker/mosquitto.conf
 
 # The gateway sees only its own secrets, and the broker does not see the gateway's.
 readable_by() { # UNIT USER
@@ -86,10 +94,10 @@ systemd-run --unit hyps-other-hub --uid hyps hyps-hub --config /etc/hyps/hub.yam
 eventually hyps join localhost --safe --identity /etc/hyps/certs/pi2 --gateway-identity /etc/hyps/certs/pi2-gateway
 eventually prints '^online' mosquitto_sub -p 8883 -i hyps-test -t hyps/gateway/pi2-gateway/status -C 1 -W 2 \
   --cafile /etc/hyps/certs/ca.crt --cert /etc/hyps/certs/operator/operator.crt --key /etc/hyps/certs/operator/operator.key
-listens_on '*:1884' '*:8883' 127.0.0.1:8080 '*:9184'
+listens_on '*:1884' '*:8883' '*:8884' 127.0.0.1:8080 '*:9184'
 hyps join localhost --identity /etc/hyps/certs/pi2
 if systemctl is-active hyps-gateway; then exit 1; fi
 systemctl stop hyps-other-hub hyps-other-broker
 hyps init
-expect_secure '*:32168'
+expect_secure '*:8884' '*:32168'
 hyps leave

@@ -33,16 +33,22 @@ post_image() { # SCHEME CURL-OPTION...
   curl --silent --include --max-time 20 --data-binary @images/star.jpg "${@:2}" "$1://localhost:32168/v1/models/shapes/infer"
 }
 
-expect_https() {
-  local key https=(https --cacert /etc/hyps/certs/ca.crt)
-  key=$(hyps key add test)
-  eventually prints '"top":\[[^}]*"star"' post_image "${https[@]}" --oauth2-bearer "$key"
-  prints '^HTTP/1.1 401' post_image "${https[@]}"
+password_of() { hyps access add "$1" -o json | sed -n 's/.*"password": "\(.*\)".*/\1/p'; }
+
+expect_http() { # SCHEME CURL-OPTION...
+  eventually prints '"top":\[[^}]*"star"' post_image "$@" --user "app:$(password_of app)"
+  prints '^HTTP/1.1 401' post_image "$@"
+}
+
+expect_closed() {
+  eventually listens_on '*:1884' '*:8883' '*:8080' '*:9184' '*:32168'
+  prints 'not authori[sz]ed|bad user name' mosquitto_sub -p 1884 -t '#' -W 10
+  expect_right_result
 }
 
 expect_secure() { # ADDRESS:PORT... of additional listeners
   eventually listens_on '*:1884' '*:8883' 127.0.0.1:8080 '*:9184' "$@"
   prints 'no MQTT broker' hyps --broker 127.0.0.1:1884 get workers
-  [[ -z $(find /etc/hyps/mosquitto.{d,secure.conf} /etc/hyps/certs/passwords -prune -perm /007) ]]
+  [[ -z $(find /etc/hyps/mosquitto.d /var/lib/hyps -prune -perm /007) ]]
   expect_right_result
 }

@@ -158,8 +158,8 @@ say "nothing runs before it is asked for, and nobody but root may ask"
 expect 7 "sudo" on first setpriv --reuid=nobody --regid=nogroup --clear-groups hyps init
 expect 5 "sudo hyps init" on first hyps get workers
 expect 0 "Recommends: .*mosquitto-clients" on first dpkg --status hyps
-expect 5 "nothing was changed" on second hyps join 127.0.0.1
-[[ ! -e $work/second/etc/hyps/worker.yaml ]] || fail "join wrote settings though nobody answered"
+expect 4 "hyps token create" on second hyps join 127.0.0.1
+[[ ! -e $work/second/etc/hyps/worker.yaml ]] || fail "join wrote settings without a token"
 
 say "a manual page, and a shell that completes"
 on first test -s /usr/share/man/man1/hyps.1 || fail "there is no manual page"
@@ -170,7 +170,8 @@ on first mosquitto -d
 expect 5 "sudo hyps init" on first hyps get workers
 start first first.log hyps init --name first
 first=$!
-until_says 120 "$work/first.log" "sudo hyps join"
+until_says 120 "$work/first.log" "no systemd"
+token=$(awk '/sudo hyps join/ { print $NF }' "$work/first.log")
 
 [[ $(curl --silent http://127.0.0.1:8080/) == *'<title>hyps</title>'* ]] || fail "no page is served"
 
@@ -181,8 +182,8 @@ lease() { # ADDRESS: the first machine's only LAN address, inside this network n
   printf '127.0.0.1 localhost\n%s first.local\n' "$1" >"$work/second/etc/hosts"
 }
 lease 192.0.2.1
-expect 4 "another machine's worker" on second hyps join 127.0.0.1 --name first
-start second second.log hyps join first.local --name second --safe
+expect 4 "another machine is called" on second hyps join 127.0.0.1 "$token" --name first
+start second second.log hyps join first.local "$token" --name second
 second=$!
 until_says 120 "$work/second.log" "second is in the cluster"
 [[ $(on second stat --format=%U:%G:%a /etc/hyps/worker.yaml) == root:hyps:640 ]] ||
@@ -201,6 +202,18 @@ while IFS=$'\t' read -r file label _; do
   expect 0 "$file *$label " on second hyps infer "$models/images/$file"
 done <"$root/models/images/expected.tsv"
 say "$(tail -n 1 "$work/expect.log")"
+
+say "the printed commands work when they are pasted"
+paste() { sed -n "s/^  \($1 .*\)/\1/p" "$work/access.log"; }
+on first hyps access --image $models/images/star.jpg >"$work/access.log" 2>&1 || fail "hyps access"
+bash -c "$(paste mosquitto_sub) -E" || fail "the printed mosquitto_sub"
+bash -c "$(paste mosquitto_pub | sed "s# /usr/# $work/first/usr/#")" || fail "the printed mosquitto_pub"
+expect 0 '"label":"star"' bash -c "$(paste mosquitto_sub) -C 1 -W 120"
+expect 0 '"label":"star"' bash -c "$(paste curl | sed "s#@/usr/#@$work/first/usr/#")"
+
+say "a further machine without credentials tries every port"
+"$root/tests/package/stranger.py" >"$work/stranger.log" 2>&1 || fail "a port is open"
+say "$(tail -n 1 "$work/stranger.log")"
 
 if [[ $architecture == arm64 && $(dpkg --print-architecture) != arm64 ]]; then
   say "one image in fp16 on an emulated Cortex-A76"
@@ -230,7 +243,7 @@ lease 192.0.2.2
 until_says 120 "$hub_log" "worker.hello worker=second"
 expect 0 "second *online" on second hyps get workers
 
-say "the second leaves, and the first goes on alone, and then with certificates"
+say "the second leaves, and the first goes on alone, and then behind TLS"
 kill $second
 wait $second || fail "join did not end well"
 expect 0 "All hyps services on this machine are stopped" on second hyps leave
@@ -239,22 +252,16 @@ kill $first
 wait $first || fail "init did not end well"
 start first secure.log hyps init --secure --name first
 first=$!
-until_says 120 "$work/secure.log" "needs a certificate"
+until_says 120 "$work/secure.log" "no systemd"
 expect 0 "star" on first hyps infer $models/images/star.jpg
 expect 5 "no MQTT broker" on second hyps --broker 127.0.0.1:1884 get workers
-on first hyps certs issue second --as worker >"$work/issue.log" 2>&1 || fail "no certificate"
-cp -a "$work/first/etc/hyps/certs/second" "$work/second/root/"
 
-say "the second joins with its own"
-kill $first # as systemd would have the broker read its list anew
-wait $first || fail "init did not end well"
-start first secure.log hyps init --name first
-first=$!
-until_says 120 "$work/secure.log" "needs a certificate"
-start second second.log hyps join 127.0.0.1 --identity /root/second --safe
+say "the second joins again, in the open zone"
+read -ra command < <(on first hyps token create --zone open)
+start second second.log "${command[@]:1}" --name second
 second=$!
 until_says 120 "$work/second.log" "second is in the cluster"
-expect 0 "second *online" on first hyps get workers
+expect 0 "second *online *open" on first hyps get workers
 expect 3 "asks for a certificate" on second hyps get workers
 kill $second $first
 wait $second $first || fail "join or init did not end well"

@@ -101,12 +101,12 @@ Feed::Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> 
     thread_ = std::jthread(std::bind_front(&Feed::end_stored_scene, this));
   } else if (!camera_.gateway.empty() && camera_.gateway != options.id) {
     step(Monitor::SourceFailed{"the gateway '" + camera_.gateway +
-                               "' is offline; run `sudo hyps join --safe` on that machine, start "
+                               "' is offline; join that machine with a safe token, start "
                                "its container, or change --on"});
   } else if (admission == Admission::refuse) {
     step(Monitor::SourceFailed{
         "the gateway has no memory left for decoding; use substreams or fewer cameras, add a "
-        "gateway with `sudo hyps join --safe`, or raise camera_memory"});
+        "machine with `sudo hyps token create`, or raise camera_memory"});
   } else if (admission == Admission::read) {
     thread_ = std::jthread([this](const std::stop_token& stop) { supervise(stop); });
   }

@@ -26,8 +26,8 @@ std::string why_unused(const State& s, const Worker& worker) {
   if (!failure_of(s, worker.info.id).empty())
     return "failing. `hyps get workers` says why. Repair and restart them.";
   if (!worker.info.safe_zone) {
-    return "outside the safe zone. If you trust a device with images, run `sudo hyps join HUB "
-           "--safe` on it, or set `zone: safe`. With compose, set WORKER_ZONE=safe, or use "
+    return "outside the safe zone. If you trust a device with images, join it again with "
+           "a token from `sudo hyps token create`, or use "
            "`deploy/cluster.sh up --safe HOST`.";
   }
   const bool could_help = std::any_of(s.plans.begin(), s.plans.end(), [&](const auto& plan) {

@@ -88,7 +88,7 @@ TEST_F(Fusion, AnUnusedWorkerIsExplained) {
   for (const char* id : {"w4", "w5"}) w.add_worker(id, false);
   w.run_dry();
   EXPECT_THAT(w.query("status")["advice"].dump(),
-              testing::ContainsRegex("2 workers unused: outside the safe zone.*join HUB --safe"));
+              testing::ContainsRegex("2 workers unused: outside the safe zone.*hyps token create"));
 }
 
 TEST_F(Fusion, OneNestedClusterDoesNotEndIt) {
