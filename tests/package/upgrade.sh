@@ -25,7 +25,7 @@ grep 'password of the camera door' /root/upgraded
 grep 'sudo hyps join ' /root/upgraded
 expect_closed
 prints '"heart"' mosquitto_sub -p 1884 -u app -P "$(password_of app)" -c -i recorder -q 1 -t hyps/shapes/output -C 1 -W 60
-prints '(on|gateway): "?gateway' hyps export
+grep '^id: "hub"' /etc/hyps/gateway.yaml
 grep 'max_queued_messages 19999' /run/hyps-broker/mosquitto.conf
 
 # So is one with hand-edited passwords.

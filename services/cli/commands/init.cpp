@@ -96,16 +96,19 @@ Result<int> init(Cli& cli, const InitOptions& options) {
                               broker.settings_for(own_certificate_of(broker.worker),
                                                   {{"id", broker.worker}, {"zone", "safe"}}),
                               control_worker_defaults()});
-  if (has_own_file("gateway"))
-    startup.services.push_back(serving_gateway(broker, own_certificate_of("gateway")));
+  // Cameras name the gateway's ID, so it stays even if the worker needs another name.
+  const std::string gateway = had_hub && options.name.empty() ? setting_of("gateway", "id") : "";
+  if (has_own_file("gateway")) {
+    startup.services.push_back(
+        serving_gateway(broker, own_certificate_of("gateway"), gateway.empty() ? name : gateway));
+  }
   std::optional<Token> token;
   if (has_own_file("ca.key")) {
     HYPS_TRY(token, create_token(kCertificates, JoinZone::safe, kTokenHours, Moment::now()));
     startup.services.push_back({"join", {}, {}});
   }
   startup.welcome = [&] {
-    return welcome_text(cli, options, broker.worker, token) +
-           (was_open ? finish_closing(cli, earlier_name) : "");
+    return welcome_text(cli, options, broker.worker, token) + (was_open ? finish_closing(cli) : "");
   };
   return run_services(cli, startup);
 }

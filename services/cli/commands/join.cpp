@@ -127,7 +127,7 @@ Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const bus
   startup.services.push_back(joined_worker(options, first, name, control_worker_defaults()));
   if (!options.gateway_identity.empty()) {
     HYPS_TRY(const fs::path gateway, install_identity(options.gateway_identity, kGatewayFolder));
-    startup.services.push_back(serving_gateway(broker, gateway));
+    startup.services.push_back(serving_gateway(broker, gateway, name));
   }
   std::string redundancy;
   startup.wait_first = [&]() -> Status {

@@ -12,8 +12,7 @@ namespace hyps::cli {
 bool has_open_hub();
 // Call it before the broker is closed. It makes this machine the only control node.
 Status prepare_closing();
-// Call it once the cluster runs. It returns what the user has to do now. `own_name` is what this
-// machine's worker was called.
-std::string finish_closing(const Cli& cli, const std::string& own_name);
+// Call it once the cluster runs. It returns what the user has to do now.
+std::string finish_closing(const Cli& cli);
 
 }  // namespace hyps::cli

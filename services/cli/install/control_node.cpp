@@ -53,8 +53,9 @@ std::vector<Service> control_services(const OwnBroker& broker, Settings hub) {
           {"voter", broker.settings_for(own_certificate_of("voter")), {}}};
 }
 
-Service serving_gateway(const OwnBroker& broker, const fs::path& certificate) {
-  Settings settings = broker.settings_for(certificate, {{"id", broker.worker}});
+Service serving_gateway(const OwnBroker& broker, const fs::path& certificate,
+                        const std::string& id) {
+  Settings settings = broker.settings_for(certificate, {{"id", id}});
   if (const auto port = own_page_port()) settings.emplace_back("websocket_port", *port);
   const bool was_joined = setting_of("gateway", "broker_host") != "127.0.0.1";
   if (was_joined && setting_of("gateway", "http_port") == "0")

@@ -11,7 +11,8 @@ Status check_etcd_installed();
 
 // The broker, hub, manager and voter. `hub` are further settings of the hub.
 std::vector<Service> control_services(const OwnBroker& broker, Settings hub);
-Service serving_gateway(const OwnBroker& broker, const std::filesystem::path& certificate);
+Service serving_gateway(const OwnBroker& broker, const std::filesystem::path& certificate,
+                        const std::string& id);
 // The worker's defaults on a machine that it shares with those services.
 Settings control_worker_defaults();
 
