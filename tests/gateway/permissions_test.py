@@ -28,7 +28,8 @@ SESSIONS = ["guest-session", "operator-session"]
 LOCAL = ["up", "init", "join", "leave", "models", "inspect", "partition", "run", "verify", "bench",
          "make-model", "completion", "manual", "help", "certs init", "certs issue", "certs revoke",
          "certs upgrade", "certs topics", "access add", "access revoke", "access list",
-         "chaos heal", "chaos corrupt"]
+         "chaos heal", "chaos corrupt", "token create", "token list", "token revoke",
+         "token serve", "token fetch"]
 # Each command's arguments, and a command with which the operator prepares it. ME is the role.
 COMMANDS = {
     **{f"get {what}": "" for what in ("workers", "models", "cameras", "events", "counts", "jobs",
