@@ -24,7 +24,7 @@ class Front : public testing::Test {
     start_with(south_, "faces");
     const int port = free_port().value();
     std::string settings = text_of(source("deploy/front.conf"));
-    replace(settings, "listener 1883", fmt::format("listener {} 127.0.0.1", port));
+    replace(settings, "listener 1883", fmt::format("listener {}", port));
     replace(settings, "192.168.1.20:1884", fmt::format("127.0.0.1:{}", north_.port()));
     replace(settings, "192.168.1.30:1884", fmt::format("127.0.0.1:{}", south_.port()));
     broker_.emplace(settings, port);
