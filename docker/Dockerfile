@@ -22,9 +22,11 @@ RUN /usr/local/share/hyps/install.sh run \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt /var/cache/debconf/*-old /var/log/* \
     && useradd --system --uid 10001 --home-dir /var/lib/hyps --create-home --skel /var/empty hyps
 COPY deploy/mosquitto.conf /etc/hyps/mosquitto.conf
-COPY docker/mosquitto /usr/local/sbin/
+COPY docker/hyps docker/mosquitto /usr/local/sbin/
 COPY docker/nsswitch.conf /etc/nsswitch.conf
 COPY docker/health /usr/local/bin/hyps-health
+COPY docker/join /usr/local/bin/hyps-join
+COPY docker/setup /usr/local/bin/hyps-setup
 COPY docker/start /usr/local/bin/hyps-start
 COPY models /usr/local/share/hyps/models
 COPY page/www /usr/local/share/hyps/page

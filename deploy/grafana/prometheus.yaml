@@ -7,5 +7,6 @@ rule_files:
   - alerts.yaml
 scrape_configs:
   - job_name: hyps
+    authorization: {credentials_file: metrics/key}
     static_configs:
       - targets: ["hub:9184"]

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154
 
 say "three control nodes: killing the leader with hyps chaos"
-brokers=127.0.0.1:$((port + 6)),127.0.0.1:$((port + 7)),127.0.0.1:$((port + 8))
+brokers=127.0.0.1:$((port + 30)),127.0.0.1:$((port + 31)),127.0.0.1:$((port + 32))
 failover up --no-build --detach >"$work/up.log" 2>&1 || fail "compose.failover.yaml: $(tail -n 5 "$work/up.log")"
 on_failover() { "$programs/hyps" --broker "$brokers" "$@"; }
 is_redundant() { [[ $(on_failover get status 2>/dev/null) == *'survives the loss'* ]]; }

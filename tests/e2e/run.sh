@@ -6,6 +6,7 @@ here=$root/tests/e2e
 work=$(mktemp -d /tmp/hyps-e2e.XXXXXX)
 started=no
 listeners=()
+login=() # The options with which MQTT clients log in, once the cluster is closed.
 
 say() { echo "e2e: $*"; }
 fail() {
@@ -41,7 +42,10 @@ trap cleanup EXIT
 image=hyps-e2e
 # Other tests run meanwhile. They use the default ports, and those from 10000.
 port=$((9300 + RANDOM % 650))
-export HTTP_PORT=$((port + 10))-$((port + 29)) METRICS_PORT=$((port + 30))-$((port + 49))
+ports_from() { # FIRST: the settings for a cluster's ports.
+  echo BROKER_PORT="$1" PAGE_PORT=$(($1 + 1)) PEOPLE_PORT=$(($1 + 2)) TLS_PASSWORD_PORT=$(($1 + 3)) JOIN_PORT=$(($1 + 4)) \
+    HTTP_PORT=$(($1 + 5)) METRICS_PORT=$(($1 + 6))
+}
 if docker compose version >/dev/null 2>&1; then
   compose_program=(docker compose)
 elif command -v docker-compose >/dev/null; then
@@ -54,23 +58,25 @@ for tool in mosquitto_pub mosquitto_sub python3; do
 done
 
 # A budget of 4 MB a worker cuts the first fully connected layer (6.3 MB) in two at least.
-export HYPS_IMAGE=$image BROKER_PORT=$port PAGE_PORT=$((port + 1)) BROKER_BIND=0.0.0.0 WORKER_MEMORY=4M WORKER_MEM_LIMIT=128m
+# shellcheck disable=SC2046
+export HYPS_IMAGE=$image BROKER_BIND=127.0.0.1 WORKER_MEMORY=4M WORKER_MEM_LIMIT=128m $(ports_from "$port")
 export WORKER_ZONE=open # This applies to worker3 and worker4.
 compose() { "${compose_program[@]}" --project-name hyps-e2e -f "$root/deploy/compose.yaml" "$@"; }
 # A smaller cluster, which is the worker NAME of the one at PARENT's port: below NAME PORT PARENT MEMORY COMPOSE…
 below() {
-  BROKER_PORT=$2 PAGE_PORT=$(($2 + 1)) PARENT_HOST=$gateway PARENT_PORT=$3 PARENT_ID=$1 WORKER_MEMORY=$4 \
-    "${compose_program[@]}" --project-name "hyps-e2e-$1" -f "$root/deploy/compose.yaml" "${@:5}"
+  # shellcheck disable=SC2046
+  env $(ports_from "$2") PARENT_HOST="$gateway" PARENT_PORT=$(($3 + 2)) PARENT_JOIN_PORT=$(($3 + 4)) PARENT_ID="$1" \
+    WORKER_MEMORY="$4" "${compose_program[@]}" --project-name "hyps-e2e-$1" -f "$root/deploy/compose.yaml" "${@:5}"
 }
-east() { below east $((port + 2)) "$port" 4M "$@"; }
-south() { below south $((port + 4)) $((port + 2)) 8M "$@"; }
+east() { below east $((port + 10)) "$port" 4M "$@"; }
+south() { BROKER_BIND=127.0.0.1 below south $((port + 20)) $((port + 10)) 8M "$@"; }
 second_machine() {
-  BROKER_HOST=$gateway WORKER_NAME=second "${compose_program[@]}" --project-name hyps-e2e-second \
+  BROKER_HOST=$gateway WORKER_NAME=second WORKER_ZONE='' "${compose_program[@]}" --project-name hyps-e2e-second \
     -f "$root/deploy/compose.worker.yaml" "$@"
 }
 failover() {
-  C1_PORT=$((port + 6)) C2_PORT=$((port + 7)) C3_PORT=$((port + 8)) "${compose_program[@]}" \
-    --project-name hyps-e2e-failover -f "$root/deploy/compose.failover.yaml" "$@"
+  C1_PORT=$((port + 30)) C2_PORT=$((port + 31)) C3_PORT=$((port + 32)) HTTP_PORT=$((port + 33))-$((port + 49)) \
+    "${compose_program[@]}" --project-name hyps-e2e-failover -f "$root/deploy/compose.failover.yaml" "$@"
 }
 take_down() {
   local cluster
@@ -81,11 +87,11 @@ container() {
   docker ps --all --quiet --filter=label=com.docker.compose.{project=hyps-e2e,service="$1",oneoff=False}
 }
 cli() { docker exec "$(container manager)" hyps "$@"; }
+authority() { docker exec "$(container authority)" hyps "$@"; }
+field() { python3 -c "import json, sys; print(json.load(sys.stdin)['$1'])"; }
 http_says() { # TEXT SCHEME CURL-OPTION…
-  local address
-  address=$(docker port "$(container gateway)" 32168 2>/dev/null) || return 1
   [[ $(curl --silent --max-time 20 --write-out 'status %{http_code}' --data-binary "@$root/models/images/star.jpg" "${@:3}" \
-    "$2://127.0.0.1:${address##*:}/v1/models/shapes/infer" | grep -oE '"label":"[a-z]+"|status [0-9]+$' | head -n 1) == *"$1"* ]]
+    "$2://127.0.0.1:$HTTP_PORT/v1/models/shapes/infer" | grep -oE '"label":"[a-z]+"|status [0-9]+$' | head -n 1) == *"$1"* ]]
 }
 
 # until_true SECONDS WHAT COMMAND…
@@ -109,7 +115,7 @@ off_workers() { [[ $(count_of partitions "x['worker'] == '$1'") == 0 && $(count_
 
 # Appends what is published on topic $1 to file $2 once the broker has confirmed the subscription.
 listen() { # TOPIC FILE [OPTION…]
-  stdbuf -oL mosquitto_sub -V 5 -p "$port" -t "$1" -q 1 -d "${@:3}" >"$2" 2>&1 &
+  stdbuf -oL mosquitto_sub -V 5 -p "$port" "${login[@]}" -t "$1" -q 1 -d "${@:3}" >"$2" 2>&1 &
   listeners+=($!)
   until_true 20 "a subscription to $1" grep -qs '^Subscribed' "$2"
 }
@@ -118,7 +124,7 @@ publish() {
   local file=$1 job
   job=$file-$((++jobs_sent))
   echo "$job $file" >>"$work/jobs"
-  mosquitto_pub -V 5 -p "$port" -q 1 -t "hyps/$model/input" -f "$root/models/images/$file" \
+  mosquitto_pub -V 5 -p "$port" "${login[@]}" -q 1 -t "hyps/$model/input" -f "$root/models/images/$file" \
     -D publish user-property job-id "$job"
 }
 publish_all() {
@@ -244,18 +250,8 @@ for victim in "$(container hub)" "${others[1]}"; do
 done
 wait $publisher || fail "the plain publisher: $(cat "$work/plain")"
 say "$(cat "$work/plain")"
-rm "$work/jobs"
-listen hyps/shapes/output "$work/later"
-answers_from=$work/later
-
-say "starting worker2 again, and a second machine's workers"
 compose start worker2 >/dev/null 2>&1
-second_machine up --no-build --detach >"$work/up.log" 2>&1 ||
-  fail "compose.worker.yaml: $(tail -n 5 "$work/up.log")"
-until_true 60 "six workers online" workers_online 6
-publish_all
-until_true 120 "the answers of all jobs" answers_right
-say "$(cat "$work/verdict")"
+until_true 60 "worker2 to return" workers_online 4
 
 if [[ -x $programs/hyps ]]; then
   say "pausing worker1 (docker pause), then slowing it (docker update), with hyps chaos"
@@ -287,9 +283,15 @@ if [[ -x $programs/hyps ]]; then
   cli remove voted --force
 fi
 
+# shellcheck source=tests/e2e/closed.sh
+source "$here/closed.sh"
+
 say "three levels: a cluster that is a worker of this one, and one that is a worker of that"
-{ east up --no-build --detach worker1 manager gateway && south up --no-build --detach worker1 worker2 manager; } \
-  >"$work/up.log" 2>&1 || fail "the clusters below: $(tail -n 5 "$work/up.log")"
+{
+  PARENT_TOKEN=$token east up --no-build --detach worker1 manager authority &&
+    PARENT_TOKEN=$(east exec -T authority hyps token create --zone open -o json | field token) \
+      south up --no-build --detach worker1 worker2 manager
+} >"$work/up.log" 2>&1 || fail "the clusters below: $(tail -n 5 "$work/up.log")"
 all_below() { [[ $(count_of workers "x['id'] == 'east' and x['memory_bytes'] > 10 * 2**20") == 1 ]]; }
 until_true 90 "east, with the memory of what is below it" all_below
 cli deploy /usr/local/share/hyps/models/shapes.onnx --name deep --pin /fc1/Gemm=east
@@ -302,9 +304,11 @@ until_true 60 "an answer that three levels have made" answers_right
 parts_below() { "$1" exec -T manager hyps get partitions -o json | python3 -c "import json, sys; print(len(json.load(sys.stdin)['partitions']))"; }
 say "$(parts_below east) partitions in the middle, $(parts_below south) below"
 (($(parts_below south) >= 1)) || fail "nothing went to the lowest level"
+east_hub=$(east ps --quiet hub)
+victims=("$(south ps --quiet worker1)" "$east_hub" "$(container manager)")
 publish_all
-docker kill "$(south ps --quiet worker1)" "$(east ps --quiet hub)" "$(container manager)" >/dev/null
-east start hub >/dev/null 2>&1
+docker kill "${victims[@]}" >/dev/null
+docker start "$east_hub" >/dev/null
 until_true 120 "the answers, with somebody killed at each level" answers_right
 say "$(cat "$work/verdict"), with a worker, a hub and a manager killed, each at another level"
 

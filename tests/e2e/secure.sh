@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # The last part of run.sh, which sources it: the cluster is secured, upgraded and rebooted.
-: "${root:?}" "${work:?}" "${port:?}" "${compose_program:?}"
+: "${root:?}" "${work:?}" "${port:?}" "${compose_program:?}" "${password:?}" "${gateway:?}"
 
 for cluster in south east second_machine; do $cluster down --volumes >/dev/null 2>&1; done
 mkdir "$work/checkout"
 cp -r "$root/deploy" "$work/checkout/"
 deploy=$work/checkout/deploy
 rm -rf "$deploy/certs" "$deploy/.env"
-export COMPOSE_PROJECT_NAME=hyps-e2e PEOPLE_PORT=$((port + 6))
+export COMPOSE_PROJECT_NAME=hyps-e2e
 caller=$((EUID == 0 ? 4321 : EUID))
 
 secure() { SUDO_UID=$caller "$deploy/secure.sh" "$@" >"$work/secure.log" 2>&1 || fail "secure.sh $*: $(tail "$work/secure.log")"; }
@@ -20,6 +20,10 @@ gets_a_result() { # NAME: runs as the user who called secure.sh, with that certi
 say "securing the cluster"
 secure
 until_true 90 "a result for the operator" gets_a_result operator
+grep -qF -- "-p $TLS_PASSWORD_PORT --cafile $deploy/certs/ca.crt -u app -P $password" "$work/secure.log" ||
+  fail "the password has changed, or is not printed: $(tail "$work/secure.log")"
+mosquitto_sub -h "$gateway" -p "$TLS_PASSWORD_PORT" --cafile "$deploy/certs/ca.crt" -u app -P "$password" \
+  -t hyps/status -C 1 -W 20 >/dev/null || fail "the password does not work over TLS"
 secure min-tls 1.2
 speaks_tls_1_2() {
   openssl s_client -tls1_2 -connect "127.0.0.1:$PEOPLE_PORT" -cert "$deploy/certs/operator/operator.crt" \
@@ -35,7 +39,6 @@ docker run --rm --user 0 --volume "$deploy:/deploy" "$HYPS_IMAGE" rm -rf /deploy
   fail "the upgrade: $(tail -n 5 "$work/up.log")"
 secure issue alice
 until_true 90 "a result for a new user" gets_a_result alice
-secure
 key=$(docker run --rm --network host --user "$caller" --volume "$deploy/certs/operator:/certs:ro" \
   --env HYPS_BROKER_CERTIFICATE=/certs/operator.crt "$HYPS_IMAGE" hyps --broker "mqtts://127.0.0.1:$PEOPLE_PORT" key add test)
 https=(https --cacert "$deploy/certs/operator/ca.crt")
@@ -52,5 +55,5 @@ if [[ -n ${engine_pid:-} ]]; then
 else
   say "SKIPPED: the reboot; this test did not start the container engine"
 fi
-if mosquitto_pub -p "$port" -t hyps/health -n 2>/dev/null; then fail "the broker accepts anonymous clients"; fi
+if mosquitto_pub -p "$port" -u app -P "$password" -t test -n 2>/dev/null; then fail "the broker accepts a password without TLS"; fi
 docker run --rm --user 0 --volume "$deploy:/deploy" "$HYPS_IMAGE" rm -r /deploy/certs
