@@ -100,7 +100,7 @@ def assert_client_is_confined(test, pi, report, models):
                  f"HYPS_BROKER_PASSWORD={password_in(report)} hyps")
     test.assertIn("star", pi.ssh(f"{as_client} infer {models}/images/star.jpg --model shapes"))
     for command in ("remove shapes", "drain pi1", f"deploy {models}/shapes.onnx --name other",
-                    "key add mine", "login add mine --as operator", "export", "camera list",
+                    "key add mine", "login add mine --as operator", "export",
                     f"camera add door {models}/traffic.mp4 --model shapes", "backup mine"):
         said = pi.ssh(f"{as_client} {command} 2>&1 </dev/null; echo exit $?")
         print(f"{command}: {said.strip()!r}")

@@ -14,7 +14,7 @@ Json = dict[str, Any]
 SERVICES = ["hub", "manager", "voter", "gateway", "worker"]
 # A certificate cannot have one of these names.
 RESERVED_NAMES = {*SERVICES, "broker", "operator", "guest", "in", "out", "beat", "status",
-                  "acl", "passwords", "guest-password"}
+                  "acl", "passwords", "guest-password", "app", "anonymous"}
 # The name goes into commands on the first machine, and an open machine may report any name.
 VALID_HOSTNAME = r"[A-Za-z0-9][A-Za-z0-9_-]{0,47}(?<!-gateway)(?<!-pulse)"
 SYSTEM_MEMORY_MB = 160  # The operating system and Docker.
