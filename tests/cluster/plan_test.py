@@ -113,7 +113,7 @@ class Plan(unittest.TestCase):
     def printed_hosts(self):
         """The hosts that `status` prints."""
         replies = [{"rc": 0, "stdout": text} for text in ("{}", '{"models": []}', "", "")]
-        report = render("report.j2", groups={"hyps": []}, reporter="pi1", playbook_dir="/a/b",
+        report = render("report.j2", groups={"hyps": ["pi1"]}, reporter="pi1",
                         hostvars={"pi1": {"probe": self.probes["pi1"]}}, asked={"results": replies})
         return re.search(r"connect to (\S+), and browsers to http://(\S+):", report).groups()
 

@@ -3,20 +3,22 @@
 # prints a line for each change.
 #
 #   IMAGE          the image that has the programs, or nothing for the package
-#   OPTIONS        further options of `hyps certs init`
+#   CHOICES        further options of `hyps certs init`
 #   HOSTS          the names and addresses of the control nodes
 #   SAFE, OPEN     the machines in each zone
 #   ACCELERATORS   those that an earlier release gave a certificate, which they no longer need
 set -euo pipefail
 cd /
 certs=/etc/hyps/certs
-read -ra options <<<"$OPTIONS"
+read -ra options <<<"$CHOICES"
 for host in $HOSTS; do options+=(--host "$host"); done
 hyps=(hyps)
 if [[ $IMAGE ]]; then
   mkdir -p $certs
   hyps=(docker run --rm --network host --log-driver none --user 0:0 --volume "$certs:$certs" "$IMAGE" hyps)
   options+=(--broker-settings /etc/hyps/mosquitto.conf)
+elif [[ -e $certs ]]; then
+  chgrp --recursive hyps $certs # A restored folder may have another machine's group ID.
 fi
 
 # The script itself is on standard input.
@@ -30,7 +32,8 @@ print(json.load(open(sys.argv[1]))["identities"].get(sys.argv[2], {}).get("kind"
 provide() { # NAME ROLE
   [[ -e $certs/$1 ]] || certs issue "$1" --as "$2"
   [[ $(role_of "$1") != "$2" ]] || return 0
-  echo "The certificate $1 is revoked or does not have the role $2. Rename that machine." >&2
+  echo "The certificate $1 is revoked or does not have the role $2. Rename that machine. To admit it" \
+    "again after a revocation, delete $certs/$1 on the first machine." >&2
   exit 1
 }
 withdraw() { # NAME ROLE

@@ -15,7 +15,7 @@
     stdin: "{{ lookup('file', 'issue.sh') }}"
   environment:
     IMAGE: "{{ '' if machine.package else image }}"
-    OPTIONS: >-
+    CHOICES: >-
       --passwords {{ 'tls' if machine.secure else 'plain' }}
       {{ '' if hyps_anonymous is not defined else '--anonymous' if hyps_anonymous | bool else '--no-anonymous' }}
     SAFE: "{{ members | selectattr('zone', 'eq', 'safe') | map(attribute='name') | join(' ') }}"
