@@ -137,6 +137,7 @@ Router::Effects Router::tick(Milliseconds steady, std::int64_t day, bool keeps_s
     next_report_ = steady + kReportPeriod;
     bus::plugin::Report report = subscribers_.report();
     report.keeps_sessions = keeps_sessions;
+    report.access = access_;
     report.max_bytes = options_.max_queued_bytes;
     report.max_messages = options_.max_queued_messages;
     report.images_refused = refused_;

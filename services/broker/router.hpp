@@ -34,6 +34,7 @@ class Router {
     std::optional<std::vector<bus::plugin::Session>> sessions = {};  // What the file should hold.
   };
   Effects tick(Milliseconds steady, std::int64_t day, bool keeps_sessions);
+  void set_access(std::string access) { access_ = std::move(access); }  // For the reports.
 
  private:
   // The broker's counts of its messages. It publishes them each second, if they have changed.
@@ -69,6 +70,7 @@ class Router {
   std::optional<bus::plugin::Report> reported_;
   Milliseconds next_report_{0};
   bool owes_report_ = false;
+  std::string access_;
 };
 
 }  // namespace hyps::broker

@@ -70,6 +70,7 @@ struct Report {
   std::vector<Session> sessions = {};
   std::vector<std::string> ended = {};  // The IDs of sessions that their clients have given up.
   bool keeps_sessions = false;          // The broker has a lasting folder.
+  std::string access = {};  // Whom the gate admits, as in the hub's status. Empty without a gate.
   // What a session's queue holds.
   std::int64_t max_bytes = 0;
   std::int64_t max_messages = 0;
@@ -79,7 +80,7 @@ struct Report {
   bool operator==(const Report&) const = default;
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Report, run, latest, wants_after, sessions, ended,
-                                                keeps_sessions, max_bytes, max_messages,
+                                                keeps_sessions, access, max_bytes, max_messages,
                                                 images_refused, messages_dropped)
 
 // The hub's reply to a report.

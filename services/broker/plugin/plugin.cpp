@@ -62,6 +62,11 @@ Client client_of(const mosquitto* client) {
 // registration. This one stays last, so that only a broker without an access list reaches it.
 int allow(int /*event*/, void* /*data*/, void* /*plugin*/) { return MOSQ_ERR_SUCCESS; }
 
+const char* access_of(const certs::Policy& policy) {
+  if (policy.users.contains(certs::kAnonymous)) return "anonymous";
+  return policy.passwords == certs::Passwords::plain ? "closed" : "certificates";
+}
+
 // A policy that cannot be read leaves the previous one in force.
 void read_policy(Plugin& plugin, Gate& gate) {
   auto policy = certs::current_policy(plugin.options.access_folder, plugin.options.received_policy);
@@ -71,6 +76,7 @@ void read_policy(Plugin& plugin, Gate& gate) {
       mosquitto_log_printf(MOSQ_LOG_ERR, "hyps: %s", policy.error().message.c_str());
     return;
   }
+  plugin.router.set_access(access_of(*policy));
   for (std::string& id : gate.set_policy(std::move(*policy)))
     plugin.expelled.push_back(std::move(id));
 }

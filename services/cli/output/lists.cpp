@@ -302,9 +302,16 @@ std::string shown(const reply::ClusterStatus& status) {
     out += "access   open to programs on this machine\n";
   } else if (status.access == "open") {
     out +=
-        "access   open: anyone who can reach the cluster can watch its cameras and control it\n"
-        "         to secure it: `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with "
-        "the package\n";
+        "access   open: anyone who can reach the broker can watch and control the cluster\n"
+        "         to close it: `deploy/cluster.sh up`, or `sudo hyps init` with the package\n";
+  } else if (status.access == "anonymous") {
+    out +=
+        "access   closed, but anyone who can reach the broker can send images and read results\n"
+        "         to demand passwords: `sudo hyps access revoke anonymous`\n";
+  } else if (status.access == "closed") {
+    out += "access   closed: clients need a password, which `sudo hyps access` prints\n";
+  } else if (status.access == "certificates") {
+    out += "access   secure: only over TLS, with a certificate or a password\n";
   } else if (!status.access.empty()) {
     out += row_text("access   only with {}", status.access);
   }

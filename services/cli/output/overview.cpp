@@ -25,7 +25,8 @@ std::vector<Row> first_rows(std::vector<Row> rows, std::size_t count) {
 // Leaves out the lines that rarely change and report no trouble.
 std::string brief_status(reply::ClusterStatus status) {
   status.disk_written_bytes_per_day.reset();
-  if (status.access != "open" || status.loopback_only) status.access.clear();
+  const bool admits_anyone = status.access == "open" || status.access == "anonymous";
+  if (!admits_anyone || status.loopback_only) status.access.clear();
   if (std::ranges::all_of(status.gateways, [](const auto& one) { return one.online && !one.zmq; }))
     status.gateways.clear();
   return cli::shown(status);

@@ -122,10 +122,11 @@ std::string vote_problem(const State& s, const protocol::ModelRecord& model) {
   return has_tie ? "its replicas disagree, so its jobs wait for the vote of a missing worker" : "";
 }
 
-// What the broker has asked of the hub, it asks of every client.
-const char* access_of(const runtime::BrokerConfig& broker) {
-  if (!broker.certificate.empty()) return "certificates";
-  return broker.username.empty() ? "open" : "passwords";
+// Without the gate's report, assume that the broker asks of every client what it asks of the hub.
+std::string access_of(const State& s) {
+  if (!s.broker.access.empty()) return s.broker.access;
+  if (!s.config.broker.certificate.empty()) return "certificates";
+  return s.config.broker.username.empty() ? "open" : "passwords";
 }
 
 }  // namespace
@@ -242,7 +243,7 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
   for (const std::string& warning : api.home_assistant.label_warnings()) advice.push_back(warning);
   reply::ClusterStatus status{
       .release = HYPS_VERSION,
-      .access = access_of(s.config.broker),
+      .access = access_of(s),
       .problem = problem + (problem.empty() || trouble.empty() ? "" : "; ") + trouble,
       .advice = advice,
       .unix_ms = s.now.unix_ms,
@@ -283,7 +284,7 @@ bool publish_status(Api& api) {
   api.next_status = now + kStatusPause;
   api.status_has_frames = has_frames(api.state);
   // Users read this topic too, and may not see the cameras.
-  const bool is_open = access_of(api.state.config.broker) == std::string_view("open");
+  const bool is_open = access_of(api.state) == std::string_view("open");
   api.io.publish(bus::kClusterStatus, dump(status_of(api, is_open)), true);
   return true;
 }

@@ -218,6 +218,7 @@ void Outbox::update_health() {
     health.images_refused += broker.report.images_refused;
     health.messages_dropped += broker.report.messages_dropped;
   }
+  if (health.has_plugin) health.access = brokers_.at("").report.access;
   health.overtaken.assign(overtaken_.begin(), overtaken_.end());
   if (std::exchange(health_, health) != health) due_.status = true;
 }

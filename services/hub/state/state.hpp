@@ -76,6 +76,7 @@ struct BrokerHealth {
   std::int64_t images_refused = 0;
   std::int64_t messages_dropped = 0;
   std::vector<std::string> overtaken = {};  // Subscribers whose oldest results were deleted.
+  std::string access = {};                  // Whom its gate admits, or empty.
   bool operator==(const BrokerHealth&) const = default;
 };
 
