@@ -24,9 +24,9 @@ Error too_many_requests() {
   return {ErrorKind::overloaded, "too many requests are already in progress; try again later"};
 }
 
-bool is_health_check(const std::string& path) {
-  return path == "/v2/health/live" || path == "/v2/health/ready" || path == "/v1/status/ping" ||
-         path == "/v1/server/status/ping";
+bool is_health_check(const http::Request& request) {
+  return request.path == "/v2/health/live" || request.path == "/v2/health/ready" ||
+         request.path == "/v1/status/ping" || request.path == "/v1/server/status/ping";
 }
 
 http::Reply reply_for(const Error& error) {
@@ -133,7 +133,7 @@ http::Reply Api::handle(const http::Request& request) {
   const bool has_key = options_.requires_key() && request.header("origin").empty() &&
                        authenticate(http::key_in(request));
   if (!trusted && !has_key) return reply_for(trusted.error());
-  if (is_health_check(request.path)) return check_health(request);
+  if (is_health_check(request)) return check_health(request);
   try {
     auto reply = admit(request);
     return reply ? std::move(*reply) : reply_for(reply.error());

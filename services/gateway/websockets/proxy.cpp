@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <cctype>
 
+#include "common/cluster/client/client.hpp"
 #include "common/cluster/http/origin.hpp"
 #include "common/cluster/http/socket.hpp"
 #include "common/cluster/http/websocket.hpp"
@@ -44,9 +44,9 @@ std::string receive_until(http::Socket& socket, Predicate is_complete) {
 // Whether a page of an unknown origin may connect. It may if the broker demands a password, or if
 // it knows the cluster's ID, as a dashboard does that comes from another control node.
 bool admits_other_origin(const http::Address& broker, const std::string& query) {
-  static std::atomic<unsigned> probes{0};
   const auto socket = http::Socket::connect(broker, kBrokerTimeout);
-  const std::string client = fmt::format("hyps-websockets-{}", probes++);
+  // The broker would also refuse an ID that another client has taken.
+  const std::string client = "hyps-websockets-" + client::random_name();
   if (!socket ||
       !socket->write("\x10" + with_length("\0\4MQTT\4\2\0\x3c\0"s + with_length(client)))) {
     return false;

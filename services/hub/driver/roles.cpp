@@ -64,7 +64,8 @@ Result<control::Options> control_options(const Config& config) {
       config.disk_reserve_bytes,
       Milliseconds(config.control_election_timeout_ms),
       Milliseconds(config.scrub_period_ms),
-      access_files(config)};
+      access_files(config),
+      kClientRecords};
 }
 
 class Roles {
