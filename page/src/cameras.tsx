@@ -48,7 +48,7 @@ export function Cameras({sources, state, actions}: {sources: Source[]; state: St
   return (
     <>
       <ul class="cameras">{sources.map(source => <Card key={source.key} source={source} state={state} actions={actions} />)}</ul>
-      {state.picturesAllowed === false && <PicturesOff />}
+      {state.picturesAllowed === false && <PicturesOff state={state} />}
     </>
   );
 }

@@ -45,7 +45,7 @@ export class Hub {
   private requests = 0;
   private health = '';
   private followsResults = false;
-  private isClosed = false;
+  isClosed = false;
 
   constructor(url: string, private readonly listener: Listener, user?: User) {
     // A broker's access list may give each user what is below his name.
@@ -59,8 +59,9 @@ export class Hub {
       connectTimeout: 5000,
       keepalive: 10,
       properties: {maximumPacketSize: MOST_PACKET_BYTES},
-      ...(user?.session ? {createWebsocket: (address, protocols) => new WebSocket(address, [...protocols, `session.${user.session}`])}
-        : user && {username: user.name, password: user.password}),
+      // A valid session needs no password. This wrong one keeps an ended session from becoming an anonymous client.
+      ...user && {username: user.name, password: user.password ?? 'none'},
+      ...user?.session && {createWebsocket: (address, protocols) => new WebSocket(address, [...protocols, `session.${user.session}`])},
     };
     this.brokers = new Brokers(url, Boolean(user?.session));
     this.client = this.connect();
@@ -88,6 +89,7 @@ export class Hub {
   close() {
     this.isClosed = true;
     this.client.end(true);
+    for (const {reject} of this.asked.values()) reject(new Error('the connection is closed'));
   }
 
   private move(delayMs = 0) {

@@ -11,6 +11,9 @@ let current: User | undefined;
 
 export const currentUser = () => current;
 
+/** In a closed cluster, only a session allows actions. `access` is that of the hub's status. */
+export const lacksSession = (access?: string) => access !== undefined && access !== 'open' && access !== 'passwords' && !current?.session;
+
 export function savedUser(): User | undefined {
   try {
     return (JSON.parse(sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? 'null') as User | null) ?? undefined;

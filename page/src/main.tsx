@@ -190,8 +190,9 @@ async function lookAtVisits() {
   for (const {id, has_picture} of covers) {
     if (document.hidden || filter !== state.visitFilter) break;
     if (!has_picture || eventPictures.has(id)) continue;
-    const picture = await hub.ask<{jpeg: string}>('event_picture', {name: id}).catch(() => undefined);
-    if (picture) change({eventPictures: eventPictures.set(id, picture.jpeg)});
+    const picture = await hub.ask<{jpeg: string}>('event_picture', {name: id}).catch((error: Error) => error);
+    if (!(picture instanceof Error)) change({eventPictures: eventPictures.set(id, picture.jpeg)});
+    else if (picture.cause === 'unsupported') break;
   }
 }
 
@@ -252,7 +253,8 @@ function repeat(look: () => Promise<void>, pause: () => number): () => void {
       return;
     }
     looking = true;
-    if (state.connection === 'connected') await look().catch((error: Error) => change({problem: error.message}));
+    const asked = hub;  // A new login closes it, and its queries then fail.
+    if (state.connection === 'connected') await look().catch((error: Error) => asked.isClosed || change({problem: error.message}));
     looking = false;
     timer = setTimeout(run, again ? 0 : pause());
     again = false;
@@ -279,7 +281,7 @@ function connect(user?: User, refusal = refusalOf(user)) {
     connected: host => {
       saveUser(user);
       if (user?.session) useGatewayAt(host);
-      change({connection: 'connected'});
+      change({connection: 'connected', picturesAllowed: undefined});
       looks.forEach(look => look());
     },
     disconnected: () => {
@@ -357,6 +359,10 @@ function takeLink(): boolean {
 
 const actions: Actions = {
   logIn,
+  showLogin: () => {
+    hub.close();
+    change({connection: 'password', problem: ''});
+  },
   logOut: async () => {
     // Without the hub, the session cannot be ended, but nobody has its token any more.
     if (currentUser()?.session) await endSession().catch(() => undefined);

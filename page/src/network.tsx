@@ -137,7 +137,7 @@ export function Network({state, actions, cluster, model}: {state: State; actions
         </div>
       </div>
       {model?.problem && !state.isSilent && <p class="hint warning">{model.name}: <WithCode text={model.problem} /></p>}
-      {model && (state.picturesAllowed === false ? <PicturesOff /> : sent?.mapsProblem && <p class="hint warning">{sent.mapsProblem}</p>)}
+      {model && (state.picturesAllowed === false ? <PicturesOff state={state} /> : sent?.mapsProblem && <p class="hint warning">{sent.mapsProblem}</p>)}
       {sent && partitions.filter(hasLayers).length === 1 && <p class="hint dim">This model is not split, so its feature maps stay inside one worker.</p>}
     </>
   );

@@ -7,7 +7,7 @@ import {Counts, downloadCounts} from './counts';
 import {FormPanel} from './forms';
 import {Incidents, Votes} from './incidents';
 import {Jobs} from './jobs';
-import {savedUser} from './login';
+import {lacksSession, savedUser} from './login';
 import {Network} from './network';
 import {VIEWS, type Actions, type Cluster, type State} from './state';
 import {Panel} from './panel';
@@ -40,6 +40,8 @@ function Section({title, wide, extra, button, children}: SectionProps) {
   );
 }
 
+const GetLink = () => <>run <code>sudo hyps access</code> on the cluster’s first machine, and open the link that it prints</>;
+
 function Password({state, actions}: Props) {
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
@@ -50,8 +52,8 @@ function Password({state, actions}: Props) {
     <form class="password" onSubmit={submit}>
       <h1>hyps</h1>
       {state.problem && <p class="bad" role="alert">{state.problem}</p>}
-      <p>To log in, run <code>sudo hyps access</code> on the cluster’s first machine, and open the link that it prints.</p>
-      <p class="dim">Or use a name and a password from <code>hyps login add</code>.</p>
+      <p>To log in, <GetLink />.</p>
+      <p class="dim">Or use a name and a password.</p>
       <label>Name <input name="name" autocomplete="username" autocapitalize="none" required autofocus /></label>
       <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
       <button>Log in</button>
@@ -72,8 +74,8 @@ function Advice({text}: {text: string}) {
   return <p class="advice"><WithCode text={text} /> <button class="link" onClick={() => setDismissed(true)}>Dismiss</button></p>;
 }
 
-const OPEN = 'This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it, ' +
-  'run `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with the package.';
+const OPEN = 'This cluster is open: anyone who can reach its broker can watch its cameras and control it. To close it, ' +
+  'run `deploy/cluster.sh up`, or `sudo hyps init` with the package.';
 
 function Tabs({state, actions}: Props) {
   const hasCameraTabs = state.showsCameraTabs || state.cluster?.status.cameras || state.reports.size > 0 || state.latest.length > 0;
@@ -111,10 +113,14 @@ function Head({state, actions}: Props) {
           {status.jobs_failed > 0 && <li>{status.jobs_failed} failed</li>}
         </ul>
       )}
-      {savedUser() && <button class="button" onClick={actions.logOut}>Log out</button>}
+      {savedUser() ? <button class="button" onClick={actions.logOut}>Log out</button>
+        : lacksSession(status?.access) && <button class="button" onClick={actions.showLogin}>Log in</button>}
       {trouble && <p class="bad" role="alert"><WithCode text={trouble} /></p>}
       {status?.control?.problem && <p class="advice">{status.control.problem}</p>}
       {status?.access === 'open' && !status.loopback_only && <Advice text={OPEN} />}
+      {lacksSession(status?.access) && (
+        <p class="advice">You are connected as a client, without {!state.picturesAllowed && 'pictures or '}actions. To get them, <GetLink />.</p>
+      )}
       {status?.advice?.map(line => <Advice key={line} text={line} />)}
     </header>
   );

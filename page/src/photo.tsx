@@ -2,7 +2,8 @@
 import {useEffect, useRef, useState} from 'preact/hooks';
 
 import {Framed, Outcome} from './jobs';
-import type {Actions, Sent} from './state';
+import {lacksSession} from './login';
+import type {Actions, Sent, State} from './state';
 import {duration} from './words';
 
 export function Photo({model, sent, hasArrived, actions}: {model: string; sent?: Sent; hasArrived: boolean; actions: Actions}) {
@@ -41,7 +42,8 @@ export function Photo({model, sent, hasArrived, actions}: {model: string; sent?:
   );
 }
 
-export const PicturesOff = () => (
+// Without a session, the header says why there are no pictures.
+export const PicturesOff = ({state}: {state: State}) => lacksSession(state.cluster?.status.access) ? null : (
   <p class="hint dim">
     Pictures are off. To turn them on, restart the cluster with <code>HYPS_SHOW_PICTURES=true hyps up</code> or
     with <code>deploy/cluster.sh up --set hub.show_pictures=true …</code>. With Compose, put <code>SHOW_PICTURES=true</code> into <code>deploy/.env</code>.

@@ -74,6 +74,7 @@ export interface State {
 
 export interface Actions {
   logIn(name: string, password: string): void;
+  showLogin(): void;
   logOut(): void;
   show(model: string): void;
   send(model: string, file: File): void;

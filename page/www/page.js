@@ -267,6 +267,7 @@
   var KEY = "hyps-user";
   var current;
   var currentUser = () => current;
+  var lacksSession = (access) => access !== void 0 && access !== "open" && access !== "passwords" && !current?.session;
   function savedUser() {
     try {
       return JSON.parse(sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? "null") ?? void 0;
@@ -428,7 +429,9 @@
         connectTimeout: 5e3,
         keepalive: 10,
         properties: { maximumPacketSize: MOST_PACKET_BYTES },
-        ...user?.session ? { createWebsocket: (address, protocols) => new WebSocket(address, [...protocols, `session.${user.session}`]) } : user && { username: user.name, password: user.password }
+        // A valid session needs no password. This wrong one keeps an ended session from becoming an anonymous client.
+        ...user && { username: user.name, password: user.password ?? "none" },
+        ...user?.session && { createWebsocket: (address, protocols) => new WebSocket(address, [...protocols, `session.${user.session}`]) }
       };
       this.brokers = new Brokers(url, Boolean(user?.session));
       this.client = this.connect();
@@ -466,6 +469,7 @@
     close() {
       this.isClosed = true;
       this.client.end(true);
+      for (const { reject } of this.asked.values()) reject(new Error("the connection is closed"));
     }
     move(delayMs = 0) {
       this.client.end(true);
@@ -987,7 +991,7 @@
       ] })
     ] });
   }
-  var PicturesOff = () => /* @__PURE__ */ a3("p", { class: "hint dim", children: [
+  var PicturesOff = ({ state: state2 }) => lacksSession(state2.cluster?.status.access) ? null : /* @__PURE__ */ a3("p", { class: "hint dim", children: [
     "Pictures are off. To turn them on, restart the cluster with ",
     /* @__PURE__ */ a3("code", { children: "HYPS_SHOW_PICTURES=true hyps up" }),
     " or with ",
@@ -1092,7 +1096,7 @@
     ] });
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3("ul", { class: "cameras", children: sources.map((source) => /* @__PURE__ */ a3(Card, { source, state: state2, actions: actions2 }, source.key)) }),
-      state2.picturesAllowed === false && /* @__PURE__ */ a3(PicturesOff, {})
+      state2.picturesAllowed === false && /* @__PURE__ */ a3(PicturesOff, { state: state2 })
     ] });
   }
 
@@ -2048,7 +2052,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         ": ",
         /* @__PURE__ */ a3(WithCode, { text: model.problem })
       ] }),
-      model && (state2.picturesAllowed === false ? /* @__PURE__ */ a3(PicturesOff, {}) : sent?.mapsProblem && /* @__PURE__ */ a3("p", { class: "hint warning", children: sent.mapsProblem })),
+      model && (state2.picturesAllowed === false ? /* @__PURE__ */ a3(PicturesOff, { state: state2 }) : sent?.mapsProblem && /* @__PURE__ */ a3("p", { class: "hint warning", children: sent.mapsProblem })),
       sent && partitions.filter(hasLayers).length === 1 && /* @__PURE__ */ a3("p", { class: "hint dim", children: "This model is not split, so its feature maps stay inside one worker." })
     ] });
   }
@@ -2288,6 +2292,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       children
     ] });
   }
+  var GetLink = () => /* @__PURE__ */ a3($, { children: [
+    "run ",
+    /* @__PURE__ */ a3("code", { children: "sudo hyps access" }),
+    " on the cluster’s first machine, and open the link that it prints"
+  ] });
   function Password({ state: state2, actions: actions2 }) {
     const submit = (event) => {
       event.preventDefault();
@@ -2298,15 +2307,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
       state2.problem && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: state2.problem }),
       /* @__PURE__ */ a3("p", { children: [
-        "To log in, run ",
-        /* @__PURE__ */ a3("code", { children: "sudo hyps access" }),
-        " on the cluster’s first machine, and open the link that it prints."
-      ] }),
-      /* @__PURE__ */ a3("p", { class: "dim", children: [
-        "Or use a name and a password from ",
-        /* @__PURE__ */ a3("code", { children: "hyps login add" }),
+        "To log in, ",
+        /* @__PURE__ */ a3(GetLink, {}),
         "."
       ] }),
+      /* @__PURE__ */ a3("p", { class: "dim", children: "Or use a name and a password." }),
       /* @__PURE__ */ a3("label", { children: [
         "Name ",
         /* @__PURE__ */ a3("input", { name: "name", autocomplete: "username", autocapitalize: "none", required: true, autofocus: true })
@@ -2333,7 +2338,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       /* @__PURE__ */ a3("button", { class: "link", onClick: () => setDismissed(true), children: "Dismiss" })
     ] });
   }
-  var OPEN = "This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it, run `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with the package.";
+  var OPEN = "This cluster is open: anyone who can reach its broker can watch its cameras and control it. To close it, run `deploy/cluster.sh up`, or `sudo hyps init` with the package.";
   function Tabs({ state: state2, actions: actions2 }) {
     const hasCameraTabs = state2.showsCameraTabs || state2.cluster?.status.cameras || state2.reports.size > 0 || state2.latest.length > 0;
     return /* @__PURE__ */ a3("nav", { children: [
@@ -2390,10 +2395,17 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
           " failed"
         ] })
       ] }),
-      savedUser() && /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.logOut, children: "Log out" }),
+      savedUser() ? /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.logOut, children: "Log out" }) : lacksSession(status?.access) && /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.showLogin, children: "Log in" }),
       trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: /* @__PURE__ */ a3(WithCode, { text: trouble }) }),
       status?.control?.problem && /* @__PURE__ */ a3("p", { class: "advice", children: status.control.problem }),
       status?.access === "open" && !status.loopback_only && /* @__PURE__ */ a3(Advice, { text: OPEN }),
+      lacksSession(status?.access) && /* @__PURE__ */ a3("p", { class: "advice", children: [
+        "You are connected as a client, without ",
+        !state2.picturesAllowed && "pictures or ",
+        "actions. To get them, ",
+        /* @__PURE__ */ a3(GetLink, {}),
+        "."
+      ] }),
       status?.advice?.map((line) => /* @__PURE__ */ a3(Advice, { text: line }, line))
     ] });
   }
@@ -2658,8 +2670,9 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     for (const { id, has_picture } of covers) {
       if (document.hidden || filter !== state.visitFilter) break;
       if (!has_picture || eventPictures.has(id)) continue;
-      const picture = await hub.ask("event_picture", { name: id }).catch(() => void 0);
-      if (picture) change({ eventPictures: eventPictures.set(id, picture.jpeg) });
+      const picture = await hub.ask("event_picture", { name: id }).catch((error) => error);
+      if (!(picture instanceof Error)) change({ eventPictures: eventPictures.set(id, picture.jpeg) });
+      else if (picture.cause === "unsupported") break;
     }
   }
   async function lookAtCounts() {
@@ -2712,7 +2725,8 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         return;
       }
       looking = true;
-      if (state.connection === "connected") await look().catch((error) => change({ problem: error.message }));
+      const asked = hub;
+      if (state.connection === "connected") await look().catch((error) => asked.isClosed || change({ problem: error.message }));
       looking = false;
       timer = setTimeout(run, again ? 0 : pause());
       again = false;
@@ -2734,7 +2748,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       connected: (host) => {
         saveUser(user);
         if (user?.session) useGatewayAt(host);
-        change({ connection: "connected" });
+        change({ connection: "connected", picturesAllowed: void 0 });
         looks.forEach((look) => look());
       },
       disconnected: () => {
@@ -2804,6 +2818,10 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
   var actions = {
     logIn,
+    showLogin: () => {
+      hub.close();
+      change({ connection: "password", problem: "" });
+    },
     logOut: async () => {
       if (currentUser()?.session) await endSession().catch(() => void 0);
       saveUser();

@@ -8,7 +8,7 @@ import {after, before, describe, test} from 'node:test';
 import mqtt from 'mqtt';
 
 import {button, fitsScreen, logIn, open, openPanel, PUBLIC_NAME, shoot, showView, submit} from './browser.js';
-import {Cluster, GuardedCluster, Machines, root, until} from './cluster.js';
+import {ClosedCluster, Cluster, Machines, root, until} from './cluster.js';
 
 const PHONE = {viewport: {width: 390, height: 800}, colorScheme: 'dark'};
 const model = name => join(root, 'models', name);
@@ -20,7 +20,7 @@ async function escape(page) {
 }
 
 describe('A cluster with logins and roles', () => {
-  const cluster = Machines.NAMES ? new Machines() : new GuardedCluster();
+  const cluster = Machines.NAMES ? new Machines() : new ClosedCluster();
   const [worker] = cluster.workers;
   const clip = join(cluster.models, 'traffic.mp4');
   const cameras = () => cluster.json('camera', 'list');
@@ -335,6 +335,8 @@ describe('An open cluster', {skip: Boolean(Machines.NAMES)}, () => {
   test('under a public name, names the setting that allows it', async () => {
     const page = await open(cluster.gatewayUrl.replace('127.0.0.1', PUBLIC_NAME));
     await page.getByRole('alert').getByText('dashboard_origins').waitFor();
+    const statuses = await page.evaluate(() => Promise.all([fetch('v2'), fetch('v1/vision/custom/list', {method: 'POST'})].map(async reply => (await reply).status)));
+    assert.deepEqual(statuses, [403, 403]);
     await page.close();
   });
 
@@ -349,7 +351,7 @@ describe('An open cluster', {skip: Boolean(Machines.NAMES)}, () => {
 
   test('says that it is open, and needs no login for an action', async () => {
     const page = await open(cluster.gatewayUrl);
-    await page.getByText(/This cluster is open.*--secure/).waitFor();
+    await page.getByText(/This cluster is open.*To close it/).waitFor();
     await shoot(page, 'open');
     await button(page, 'Dismiss').first().click();
     await page.getByText(/This cluster is open/).waitFor({state: 'detached'});

@@ -228,7 +228,7 @@ describe('A broker that wants passwords', () => {
     await enter(page, 'guest', 'wrong');
     await page.getByRole('alert').getByText('refuses this name or password').waitFor();
     await shoot(page, 'password');
-    await enter(page, 'guest', 'look');
+    await enter(page, 'guest', GuardedHub.PASSWORDS.guest);
     await page.getByText('No model is deployed').waitFor();
     await page.reload();
     await page.getByText('No model is deployed').waitFor();

@@ -2,7 +2,8 @@
 // that goes with it.
 import {execFile, spawn} from 'node:child_process';
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
-import {get} from 'node:https';
+import http from 'node:http';
+import https from 'node:https';
 import {createServer} from 'node:net';
 import {homedir, tmpdir} from 'node:os';
 import {join} from 'node:path';
@@ -11,6 +12,7 @@ import {promisify} from 'node:util';
 export const root = process.env.HYPS_ROOT;
 const program = name => join(process.env.HYPS_BIN ?? join(root, 'build/release/bin'), name);
 const run = promisify(execFile);
+const settingsOf = values => Object.entries(values).flatMap(setting => ['--set', setting.join('=')]);
 
 // With these settings, a frozen worker holds a job in its middle, and is neither replaced nor helped.
 export const WAITS_FOR_FROZEN_WORKERS = {HYPS_WORKER_SILENCE_PHI: '100', HYPS_WORKER_SILENCE_MS: '60000', HYPS_HELP_AFTER_MS: '0', HYPS_STRAGGLER_AFTER_MS: '60000'};
@@ -77,9 +79,9 @@ export class Cluster extends Processes {
   }
 }
 
-// The broker with the access list that `hyps certs acl` makes, and a hub.
+// A user's own broker with passwords, and a hub.
 export class GuardedHub extends Processes {
-  static PASSWORDS = {hub: 'secret', guest: 'look', stranger: 'here', alice: 'sésame "1"', gateway: 'gate'};
+  static PASSWORDS = {hub: 'secret', guest: 'sésame "1"', stranger: 'here'};
 
   async up() {
     const [port, pagePort] = [await freePort(), await freePort()];
@@ -88,7 +90,7 @@ export class GuardedHub extends Processes {
       return join(this.folder, name);
     };
     const shipped = readFileSync(join(root, 'deploy/mosquitto.conf'), 'utf8');
-    const {stdout: access} = await run(program('hyps'), ['certs', 'acl', 'hub=hub', 'guest=guest', 'alice=operator', 'gateway=gateway']);
+    const access = 'user hub\ntopic readwrite #\nuser guest\ntopic read hyps/#\ntopic write hyps/query\n';
     const passwords = file('passwords', Object.entries(GuardedHub.PASSWORDS).map(user => `${user.join(':')}\n`).join(''));
     await run('mosquitto_passwd', ['-U', passwords]);
     const settings = shipped.replace(/^listener 1883$/m, `listener ${port} 127.0.0.1`)
@@ -99,38 +101,8 @@ export class GuardedHub extends Processes {
         (process.getuid() === 0 ? 'user root\n' : '');
     this.start(program('hyps-gateway'), ['--launch-broker', file('mosquitto.conf', settings), this.folder, '/usr/sbin/mosquitto']);
     this.url = `http://127.0.0.1:${pagePort}`;
-    Object.assign(this, {port, pagePort});
-    this.service('hub', 'hub', {data_folder: join(this.folder, 'hub'), metrics_port: 0, show_pictures: true, store_event_pictures: true});
-  }
-  service(kind, user, settings = {}) {
-    const words = Object.entries({broker_port: this.port, ...settings}).flatMap(setting => ['--set', setting.join('=')]);
-    this.start(program(`hyps-${kind}`), words, loginOf(user));
-  }
-}
-
-const loginOf = user => ({HYPS_BROKER_USERNAME: user, HYPS_BROKER_PASSWORD: GuardedHub.PASSWORDS[user]});
-
-// The same with a manager, two workers and a gateway. Commands run as the operator alice.
-export class GuardedCluster extends GuardedHub {
-  workers = ['w1', 'w2'];
-  gateway = 'gateway';
-  models = join(root, 'models');  // As the cluster's machines see them.
-  passwords = GuardedHub.PASSWORDS;
-
-  async up() {
-    await super.up();
-    const httpPort = await freePort();
-    this.gatewayUrl = `http://127.0.0.1:${httpPort}`;
-    this.service('manager', 'hub');
-    for (const id of this.workers) this.service('worker', 'hub', {id, zone: 'safe', memory: '64M', threads: 1});
-    this.service('gateway', 'gateway', {http_port: httpPort, websocket_port: this.pagePort});
-    await until('the gateway', () => fetch(`${this.gatewayUrl}/v2/health/ready`).then(reply => reply.ok, () => false));
-  }
-  hyps(...words) {
-    return run(program('hyps'), ['--broker', `127.0.0.1:${this.port}`, ...words], {env: {...this.environment, ...loginOf('alice')}});
-  }
-  async json(...words) {
-    return JSON.parse((await this.hyps(...words, '-o', 'json')).stdout);
+    this.start(program('hyps-hub'), settingsOf({broker_port: port, data_folder: join(this.folder, 'hub'), metrics_port: 0}),
+               {HYPS_BROKER_USERNAME: 'hub', HYPS_BROKER_PASSWORD: GuardedHub.PASSWORDS.hub});
   }
 }
 
@@ -141,42 +113,60 @@ async function addLogins(cluster) {
     cluster.passwords[name] = (await cluster.hyps('login', 'add', name, '--as', role)).stdout.trim();
   }
   const headers = {'X-API-Key': (await cluster.hyps('key', 'add', 'marker')).stdout.trim()};
-  const answers = url => new Promise(resolve => get(`${url}/v2`, {headers, ca: readFileSync(cluster.authority)}, reply => resolve(reply.resume().statusCode === 200))
+  const answers = url => new Promise(resolve => (url.startsWith('https') ? https : http)
+    .get(`${url}/v2`, {headers, ca: readFileSync(cluster.authority)}, reply => resolve(reply.resume().statusCode === 200))
     .on('error', () => resolve(false)));
   for (const url of cluster.nodeUrls) await until('the gateway to know the logins', () => answers(url));
   await cluster.hyps('key', 'remove', 'marker');
 }
 
-export class SecuredCluster extends GuardedCluster {
+// A closed or a secure cluster with two workers.
+export class ClosedCluster extends Processes {
+  workers = ['w1', 'w2'];
+  gateway = 'gateway';
+  models = join(root, 'models');  // As the cluster's machines see them.
+  certs = join(this.folder, 'certs');
+
+  constructor({isSecure = false} = {}) {
+    super();
+    this.isSecure = isSecure;
+  }
   async up() {
-    const ports = {1883: await freePort(), 8883: await freePort(), 8080: await freePort()};
+    const {certs, isSecure} = this;
+    const ports = {1883: await freePort(), 8883: await freePort(), 8884: await freePort(), 8080: await freePort()};
     const httpPort = await freePort();
-    const certs = join(this.folder, 'certs');
-    await run(program('hyps'), ['certs', 'init', '--folder', certs, '--broker-settings', join(root, 'deploy/mosquitto.conf')]);
-    for (const id of this.workers) await run(program('hyps'), ['certs', 'issue', id, '--as', 'worker', '--folder', certs]);
+    await this.hyps('certs', 'init', '--folder', certs, '--broker-settings', join(root, 'deploy/mosquitto.conf'), '--passwords', isSecure ? 'tls' : 'plain');
+    for (const id of this.workers) await this.hyps('certs', 'issue', id, '--as', 'worker', '--folder', certs);
     const settings = join(certs, 'mosquitto.conf');
     writeFileSync(settings, (process.getuid() === 0 ? 'user root\n' : '') +
-      readFileSync(settings, 'utf8').replace(/^listener (\d+).*/gm, (_, port) => `listener ${ports[port]} 127.0.0.1`));
+      readFileSync(settings, 'utf8').replace(/^listener (\d+).*/gm, (_, port) => `listener ${ports[port]} 127.0.0.1`)
+        .replace(/^http_dir .*$/m, `http_dir ${join(root, 'page/www')}`));
     this.start(program('hyps-gateway'), ['--launch-broker', settings, this.folder, '/usr/sbin/mosquitto']);
     const certificate = name => join(certs, name, `${name}.crt`);
-    const service = (kind, id, more) => this.start(program(`hyps-${kind}`),
-      Object.entries({id, broker_port: ports[1883], broker_certificate: certificate(id), ...more}).flatMap(setting => ['--set', setting.join('=')]));
-    service('hub', 'hub', {data_folder: join(this.folder, 'hub'), metrics_port: 0, show_pictures: true});
+    const service = (kind, id, more) => this.start(program(`hyps-${kind}`), settingsOf({id, broker_port: ports[8883], broker_certificate: certificate(id), ...more}));
+    service('hub', 'hub', {data_folder: join(this.folder, 'hub'), metrics_port: 0, show_pictures: true, store_event_pictures: true});
     service('manager', 'manager');
     for (const id of this.workers) service('worker', id, {zone: 'safe', memory: '64M', threads: 1});
-    service('gateway', 'gateway', {http_port: httpPort, http_certificate: certificate('broker'), websocket_port: ports[8080], users_port: ports[8883]});
-    Object.assign(this.environment, {HYPS_BROKER: `mqtts://127.0.0.1:${ports[8883]}`, HYPS_BROKER_CERTIFICATE: certificate('operator')});
-    this.gatewayUrl = `https://127.0.0.1:${httpPort}`;
-    Object.assign(this, {nodeUrls: [this.gatewayUrl], authority: join(certs, 'ca.crt')});
+    service('gateway', 'gateway', {http_port: httpPort, websocket_port: ports[8080], users_port: ports[8883], ...isSecure && {http_certificate: certificate('broker')}});
+    Object.assign(this.environment, {HYPS_BROKER: `mqtts://127.0.0.1:${ports[8883]}`, HYPS_BROKER_CERTIFICATE: certificate('operator'),
+                                     HYPS_ACCESS_HOST: '127.0.0.1', HYPS_ACCESS_HTTP_PORT: String(httpPort)});
+    this.gatewayUrl = `${isSecure ? 'https' : 'http'}://127.0.0.1:${httpPort}`;
+    Object.assign(this, {url: `http://127.0.0.1:${ports[8080]}`, nodeUrls: [this.gatewayUrl], authority: join(certs, 'ca.crt')});
     await until('the hub', () => this.hyps('get', 'status').catch(() => false));
     await addLogins(this);
   }
   hyps(...words) {
     return run(program('hyps'), words, {env: this.environment});
   }
+  async json(...words) {
+    return JSON.parse((await this.hyps(...words, '-o', 'json')).stdout);
+  }
+  access(...words) {
+    return this.json('access', '--folder', this.certs, ...words);
+  }
 }
 
-// The secured machines of tests/cluster, whose first three are control nodes.
+// The machines of tests/cluster, whose first three are control nodes.
 export class Machines {
   static NAMES = process.env.HYPS_MACHINES?.split(' ');
   workers = Machines.NAMES;

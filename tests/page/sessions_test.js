@@ -1,4 +1,4 @@
-// Logging in to a secured cluster. tests/cluster also runs this on machines from deploy/cluster.sh.
+// Logging in to a secure cluster. tests/cluster also runs this on machines from deploy/cluster.sh.
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {createServer} from 'node:http';
@@ -6,10 +6,10 @@ import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 
 import {button, dropPhoto, logIn, open, openPanel, shoot, showView, submit} from './browser.js';
-import {Machines, root, SecuredCluster, until} from './cluster.js';
+import {ClosedCluster, Machines, root, until} from './cluster.js';
 
-describe('A secured cluster', () => {
-  const cluster = Machines.NAMES ? new Machines() : new SecuredCluster();
+describe('A cluster with logins', () => {
+  const cluster = Machines.NAMES ? new Machines() : new ClosedCluster({isSecure: true});
   const worker = cluster.workers.at(-1);
   const drainAndResume = async page => {
     await submit(await openPanel(page, `Drain ${worker}`), 'Drain', `${worker} holds nothing`);
