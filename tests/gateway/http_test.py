@@ -6,18 +6,16 @@ import re
 import select
 import signal
 import socket
-import ssl
-import subprocess
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import numpy as np
-import paho.mqtt.client as mqtt
 from onnx import helper
 
 from installation import NAMES, ROOT, Installation, eventually, jpeg, save_model
+from secured import SecuredInstallation
 from sources import start_webcam
 
 INFER = "/v1/models/det/infer"
@@ -271,21 +269,10 @@ class Http(unittest.TestCase):
             self.assertEqual(reply.result()[0], 200)
 
     def test_secured_cluster(self):
-        site = self.site
-        site.hyps("certs", "init", "--folder", "certs")
-        for name, role in ("w1", "worker"), ("w2", "worker"), ("al", "user"), ("guest", "guest"):
-            site.hyps("certs", "issue", name, "--as", role, "--folder", "certs")
-        subprocess.run(["mosquitto_passwd", "-b", site.home / "certs/passwords", "guest", "look"])
-        site.tls = ssl.create_default_context(cafile=site.home / "certs/ca.crt")
-        site.environment.update(HYPS_BROKER=f"mqtts://127.0.0.1:{site.port}",
-                                HYPS_BROKER_CERTIFICATE="certs/operator/operator.crt")
-        site.service("gateway", http_port=site.http_port)
-        self.assertEqual(site.processes["gateway"].wait(60), 2)
-        self.assertIn("set http_certificate", site.log("gateway"))
-        site.start("allow_anonymous false\nacl_file certs/acl\npassword_file certs/passwords\n"
-                   "cafile certs/ca.crt\ncertfile certs/broker/broker.crt\n"
-                   "keyfile certs/broker/broker.key\nrequire_certificate true\n"
-                   "use_identity_as_username true", http_certificate="certs/broker/broker.crt")
+        site = self.site = self.enterContext(SecuredInstallation("--passwords", "tls"))
+        site.issue("al", "user")
+        site.issue("guest", "guest")
+        site.start()
         site.hyps("deploy", "det.onnx", "--name", "other")
         key = site.hyps("key", "add", "frigate", "--model", "det").strip()
         bearer = {"Authorization": "Bearer " + key}
@@ -310,15 +297,6 @@ class Http(unittest.TestCase):
                 self.assertIn("may not", site.hyps(
                     *words, code=4, HYPS_BROKER_CERTIFICATE=f"certs/{name}/{name}.crt"))
         self.assertIn(b"page.js", site.fetch("/")[1])
-        self.assertEqual([self.dashboard_login(word) for word in ("look", "wrong")], [True, False])
-
-    def dashboard_login(self, password):
-        client = mqtt.Client(transport="websockets")
-        client.ws_set_options("/")
-        client.tls_set_context(self.site.tls)
-        client.username_pw_set("guest", password)
-        client.connect("127.0.0.1", self.site.http_port)
-        eventually(lambda: client.loop() or client.is_connected())
-        is_connected = client.is_connected()
-        client.disconnect()
-        return is_connected
+        passwords = site.password("viewer", "--as", "guest"), "wrong"
+        self.assertEqual([site.browser({"name": "viewer", "password": one}).is_connected
+                          for one in passwords], [True, False])

@@ -100,7 +100,8 @@ class SecuredInstallation(Installation):
         """Connects as the dashboard does, with a session or with a password of the broker."""
         client = mqtt.Client(f"hyps-page-{time.monotonic_ns()}", protocol=mqtt.MQTTv5,
                              transport="websockets")
-        client.tls_set_context(self.tls)
+        if isinstance(self.connect(), http.client.HTTPSConnection):
+            client.tls_set_context(self.tls)
         token = f", session.{login['session']}" if "session" in login else ""
         client.ws_set_options("/", {"Sec-Websocket-Protocol": "mqtt" + token})
         if "password" in login:

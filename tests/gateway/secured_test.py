@@ -20,7 +20,7 @@ RESUME = {"name": "w1"}
 
 class Secured(unittest.TestCase):
     def setUp(self):
-        self.site = self.enterContext(SecuredInstallation())
+        self.site = self.enterContext(SecuredInstallation("--passwords", "tls"))
 
     def expect(self, status, text, reply):
         self.assertEqual(reply[0], status, reply)
@@ -66,10 +66,9 @@ class Secured(unittest.TestCase):
 
     def test_guessing_is_slowed_and_other_sites_cannot_guess(self):
         site = self.site
-        subprocess.run(["mosquitto_passwd", "-b", site.certs / "passwords", "guest", "look"])
-        site.issue("guest", "guest")
         site.start()
-        self.assertTrue(site.browser({"name": "guest", "password": "look"}).is_connected)
+        guest = {"name": "guest", "password": site.password("guest", "--as", "guest")}
+        self.assertTrue(site.browser(guest).is_connected)
         for password, code in ("short", 4), ("sésame ouvre-toi", 0):
             self.assertEqual(subprocess.run(
                 [BIN / "hyps", "login", "add", "carol", "--password-stdin"], env=site.environment,
@@ -112,7 +111,8 @@ class Secured(unittest.TestCase):
         site = self.site
         for role in "guest", "operator":
             self.assertIn("only a user", site.issue("bob", role, "--model", "det", code=4))
-            self.assertIn("only a user", site.hyps("certs", "acl", f"bob={role}:det", code=4))
+            self.assertIn("only a user",
+                          site.access("add", "bob", "--as", role, "--model", "det", code=4))
         site.issue("bob", "user", "--model", "other")
         site.issue("guest", "guest")
         site.start()
@@ -123,7 +123,7 @@ class Secured(unittest.TestCase):
             site.hyps("camera", "add", name, url, "--model", "det", "--no-wait", "--fps", "3")
         eventually(lambda: b"a camera or a gateway" in bob.payloads("hyps/status")[-1])
         self.assertIn("camera bedroom", site.json("get", "status")["problem"])
-        self.assertIn("only with certificates", site.hyps("get", "status"))
+        self.assertIn("secure: only over TLS", site.hyps("get", "status"))
 
         def listed():
             return json.loads(site.hyps("get", "cameras", "-ojson", **site.certificate("guest")))
@@ -162,7 +162,7 @@ class Secured(unittest.TestCase):
             identity.pop("aliases", None)
             identity.update(changes.get(name, {}))
         file.write_text(json.dumps(stored))
-        site.issue("w1", "worker")  # This writes the access list again.
+        site.issue("w1", "worker")  # This writes the policy again.
 
     def test_the_names_of_further_certificates_are_free_and_give_no_rights(self):
         site, names = self.site, ["gateway-operator", "gateway-guest", "hub-inputs"]
@@ -179,7 +179,7 @@ class Secured(unittest.TestCase):
     def test_they_are_also_free_beside_the_login_certificates_of_0_5_0(self):
         self.make_authority_earlier()
         self.site.issue("gateway", "gateway")  # Its certificates get the names that 0.5.0 gave.
-        self.assertIn("\nuser gateway-operator\n", (self.site.certs / "acl").read_text())
+        self.assertIn('"gateway-operator":', (self.site.certs / "hyps-access/policy").read_text())
         self.test_the_names_of_further_certificates_are_free_and_give_no_rights()
 
     def test_ciphers_suit_a_pi_4_and_a_new_certificate_is_served(self):
@@ -247,5 +247,5 @@ class Open(unittest.TestCase):
     def test_the_status_says_so(self):
         site = self.enterContext(Installation()).start()
         self.assertEqual(site.json("get", "status")["access"], "open")
-        self.assertRegex(site.hyps("get", "status"), "anyone who can reach.*\n.* --secure")
-        self.assertIn("--secure", site.hyps("login", "add", "alice", code=4))
+        self.assertRegex(site.hyps("get", "status"), "anyone who can reach.*\n.*to close it")
+        self.assertIn("close it with", site.hyps("login", "add", "alice", code=4))

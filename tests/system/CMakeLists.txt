@@ -26,13 +26,14 @@ hyps_system_test(e2e e2e 400 bash run.sh)
 hyps_system_test(page page 250 bash run.sh)
 hyps_system_test(pretrained pretrained 40 /usr/bin/python3 -B -m unittest networks_test proportions_test processors_test download_test)
 hyps_system_test(failover_operation failover 230 /usr/bin/python3 -B operation_test.py)
+hyps_system_test(failover_dashboard failover 50 /usr/bin/python3 -B dashboard_test.py)
 hyps_system_test(failover_install failover 50 /usr/bin/python3 -B install_test.py)
 hyps_system_test(failover_plain failover 100 /usr/bin/python3 -B power_cuts.py --quick)
 hyps_system_test(failover_history failover 160 /usr/bin/python3 -B run.py
                  wipe_leader unplug_leader delay_commit cut_all_power kill_leader_during_deployment
                  pause_leaders_broker fill_leaders_disk pause_leaders_etcd pause_leaders_voter stall_leaders_disk)
 hyps_gateway_tests(200 camera permissions recheck)
-hyps_gateway_tests(100 accelerator access dashboard events everyday http overload pipeline privacy secured)
+hyps_gateway_tests(100 accelerator access closed dashboard events everyday http overload pipeline privacy secured)
 hyps_gateway_tests(50 counts notifications path ports sensor setup status versions windows zmq)
 
 set_tests_properties(released PROPERTIES TIMEOUT 1200)

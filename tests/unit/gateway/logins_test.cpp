@@ -25,6 +25,13 @@ TEST(Logins, ThatWereStoredBeforeTheClusterWasSecuredNeverWork) {
   EXPECT_EQ(logins.login_of({"eve", "e"}), nullptr);
 }
 
+TEST(Logins, KeepTheSessionsOfEarlierReleases) {
+  const auto session =
+      parse_json(R"({"login": "alice", "salt": "a", "started_unix_ms": 7})").get<Session>();
+  EXPECT_EQ(session.started_unix_ms, 7);
+  EXPECT_FALSE(session.is_unused_link());
+}
+
 int attempts_allowed(Throttle& throttle, int addresses, Milliseconds from, Milliseconds until) {
   int allowed = 0;
   for (Milliseconds now = from; now <= until; now += Milliseconds(100)) {
@@ -45,6 +52,18 @@ TEST(Throttle, GivesAnAddressABurstAndThenOneAttemptPerPause) {
 TEST(Throttle, BoundsManyAddressesTogether) {
   Throttle throttle(5, Milliseconds(10'000));
   EXPECT_EQ(attempts_allowed(throttle, 250, Milliseconds(0), Milliseconds(100'000)), 60);
+}
+
+TEST(Throttle, LetsNoStrangerDelayAnAddressThatHasSucceeded) {
+  Throttle throttle(5, Milliseconds(10'000));
+  ASSERT_EQ(throttle.attempt("operator", Milliseconds(0)), Milliseconds(0));
+  throttle.forgive("operator");
+  attempts_allowed(throttle, 250, Milliseconds(0), Milliseconds(1000));
+  EXPECT_GT(throttle.attempt("another", Milliseconds(1000)), Milliseconds(0));
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_EQ(throttle.attempt("operator", Milliseconds(1000)), Milliseconds(0));
+  }
+  EXPECT_GT(throttle.attempt("operator", Milliseconds(1000)), Milliseconds(0));
 }
 
 TEST(Throttle, DoesNotCountSuccesses) {
