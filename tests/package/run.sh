@@ -212,8 +212,22 @@ expect 0 '"label":"star"' bash -c "$(paste mosquitto_sub) -C 1 -W 120"
 expect 0 '"label":"star"' bash -c "$(paste curl | sed "s#@/usr/#@$work/first/usr/#")"
 
 say "a further machine without credentials tries every port"
-"$root/tests/package/stranger.py" >"$work/stranger.log" 2>&1 || fail "a port is open"
-say "$(tail -n 1 "$work/stranger.log")"
+mount -t tmpfs none /run
+ip netns add stranger
+ip link add cluster up type veth peer eth0 netns stranger
+ip -n stranger link set eth0 up
+mapfile -t ports < <(ss -Hltn | awk '{ sub(/.*:/, "", $4); print $4 }' | sort -nu)
+try_ports() { # OWN-ADDRESS/PREFIX STRANGERS-ADDRESS/PREFIX REACHABLE-PORT…
+  local refused
+  ip address add "$1" dev cluster nodad 2>/dev/null
+  ip -n stranger address add "$2" dev eth0 nodad 2>/dev/null
+  refused=$(printf '"%s": [], ' "${@:3}")
+  nsenter --net=/run/netns/stranger "$root/tests/cluster/stranger.py" "${1%/*}" "${ports[@]}" >"$work/stranger.log" 2>&1
+  [[ $(<"$work/stranger.log") == "{${refused%, }}" ]] || fail "$1 has other ports, or gives something away"
+}
+try_ports 198.51.100.1/24 198.51.100.2/24 1884 8080 8883 8885 9184 32168
+try_ports fd00::1/64 fd00::2/64 1884 8080 8883
+ip link delete cluster
 
 if [[ $architecture == arm64 && $(dpkg --print-architecture) != arm64 ]]; then
   say "one image in fp16 on an emulated Cortex-A76"
