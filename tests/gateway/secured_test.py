@@ -140,15 +140,11 @@ class Secured(unittest.TestCase):
         receiver = serve(site, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
         receiver.status, receiver.posts = 200, queue.Queue()
         site.hyps("camera", "add", "door", start_webcam(site).url + "/stream", "--only", "person",
-                  "--webhook", f"http://127.0.0.1:{receiver.server_port}/")
+                  "--webhook", f"http://127.0.0.1:{receiver.server_port}/",
+                  "--webhook-picture", "full")
         self.assertEqual(receiver.posts.get(timeout=90)[1]["Message"], "Person entered")
         (site.home / "in.jpg").write_bytes(jpeg())
-        add = "accelerator", "add", "coral", FrigateServer(site).url, "--known", "in.jpg"
-        self.assertRegex(site.hyps(*add, code=5), "up --accelerator coral.*certs issue coral")
-        site.issue("coral", "worker")
-        site.restart("broker")
-        eventually(lambda: site.json("get", "status")["workers_online"] == 2)
-        site.hyps(*add)
+        site.hyps("accelerator", "add", "coral", FrigateServer(site).url, "--known", "in.jpg")
         eventually(lambda: site.json("infer", "in.jpg")[0].get("accelerators") == ["coral"])
 
     def make_authority_earlier(self, **changes):

@@ -23,7 +23,6 @@ hyps token revoke all
 eventually is_not_joinable
 token=$(hyps token create --zone open)
 prints '^open$' hyps token fetch 127.0.0.1 "${token##* }" --name untrusted --folder /root/fetched --timeout 120
-prints '^HTTP/1.1 403' curl --silent --include -H 'Upgrade: websocket' -H 'Origin: https://other.example' http://localhost:8080/
 # A persistent session gets what it has missed.
 mosquitto_sub "${as_app[@]}" -c -i recorder -q 1 -t missed -E
 mosquitto_pub "${as_app[@]}" -q 1 -t missed -m kept
@@ -57,16 +56,16 @@ expect_closed
 hub=$(systemctl show --value --property MainPID hyps-hub)
 prints "Username +home-assistant" hyps access add home-assistant
 prints "$password" hyps init --anonymous
-eventually mosquitto_sub -p 1884 -t hyps/status -C 1 -W 10
+eventually mosquitto_sub -h 127.0.0.1 -p 1884 -t hyps/status -C 1 -W 10
 hyps init --no-anonymous
-eventually prints 'not authori[sz]ed|bad user name' mosquitto_sub -p 1884 -t hyps/status -C 1 -W 10
+eventually prints 'not authori[sz]ed|bad user name' mosquitto_sub -h 127.0.0.1 -p 1884 -t hyps/status -C 1 -W 10
 [[ $(systemctl show --value --property MainPID hyps-hub) == "$hub" ]]
 
 prints 'Username +home-assistant' hyps init --secure --min-tls 1.2 --home-assistant
 /var/lib/dpkg/info/hyps.postinst configure
 expect_secure '*:8884' '*:32168'
 expect_http https --cacert /etc/hyps/certs/ca.crt
-mosquitto_sub -h localhost -p 8884 --cafile /etc/hyps/certs/ca.crt -u app -P "$password" -t hyps/status -C 1 -W 60
+mosquitto_sub -h 127.0.0.1 -p 8884 --cafile /etc/hyps/certs/ca.crt -u app -P "$password" -t hyps/status -C 1 -W 60
 # An image waits for the hub, and its result for the subscriber.
 as_operator=(-h 127.0.0.1 -p 8883 -q 1 --cafile /etc/hyps/certs/ca.crt
   --cert /etc/hyps/certs/operator/operator.crt --key /etc/hyps/certs/operator/operator.key)

@@ -42,7 +42,7 @@ expect_http() { # SCHEME CURL-OPTION...
 
 expect_closed() {
   eventually listens_on '*:1884' '*:8883' '*:8080' '*:9184' '*:32168'
-  prints 'not authori[sz]ed|bad user name' mosquitto_sub -p 1884 -t '#' -W 10
+  prints 'not authori[sz]ed|bad user name' mosquitto_sub -h 127.0.0.1 -p 1884 -t '#' -W 10
   expect_right_result
 }
 

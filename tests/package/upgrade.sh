@@ -16,15 +16,15 @@ hyps init --name hub
 hyps deploy shapes.onnx
 hyps camera add door rtsp://admin:secret@127.0.0.1:1/live --on hub --no-wait
 sed -i 's/^max_queued_messages .*/max_queued_messages 19999/' /etc/hyps/mosquitto.conf
-mosquitto_sub -p 1884 -c -i recorder -q 1 -t hyps/shapes/output -E
-mosquitto_pub -p 1884 -q 1 -t hyps/shapes/input -f images/heart.jpg
+mosquitto_sub -h 127.0.0.1 -p 1884 -c -i recorder -q 1 -t hyps/shapes/output -E
+mosquitto_pub -h 127.0.0.1 -p 1884 -q 1 -t hyps/shapes/input -f images/heart.jpg
 eventually prints 'done .* heart' hyps get jobs
 dpkg --install /root/hyps.deb </dev/null >/root/upgraded
 cat /root/upgraded
 grep 'password of the camera door' /root/upgraded
 grep 'sudo hyps join ' /root/upgraded
 expect_closed
-prints '"heart"' mosquitto_sub -p 1884 -u app -P "$(password_of app)" -c -i recorder -q 1 -t hyps/shapes/output -C 1 -W 60
+prints '"heart"' mosquitto_sub -h 127.0.0.1 -p 1884 -u app -P "$(password_of app)" -c -i recorder -q 1 -t hyps/shapes/output -C 1 -W 60
 grep '^id: "hub"' /etc/hyps/gateway.yaml
 grep 'max_queued_messages 19999' /run/hyps-broker/mosquitto.conf
 
@@ -37,7 +37,7 @@ HYPS_BROKER_USERNAME=hyps HYPS_BROKER_PASSWORD=secret hyps init
 dpkg --install /root/hyps.deb </dev/null
 hyps deploy shapes.onnx
 expect_closed
-prints 'not authori[sz]ed|bad user name' mosquitto_sub -p 1884 -u hyps -P secret -t '#' -W 10
+prints 'not authori[sz]ed|bad user name' mosquitto_sub -h 127.0.0.1 -p 1884 -u hyps -P secret -t '#' -W 10
 
 # A secured cluster stays as it is, also without the authority's key.
 install_old

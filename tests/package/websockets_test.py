@@ -220,7 +220,11 @@ class Proxy(unittest.TestCase):
         self.ports["websockets"] = free_port()
         self.own.write_text(
             f"listener {self.ports['websockets']}\nprotocol websockets\nbind_interface lo")
-        self.start()
+        # The package's script would confine this open broker.
+        self.file.write_text(self.file.read_text() + self.own.read_text())
+        self.add_program("launch", f'HYPS_LOOPBACK_ONLY=true exec hyps-gateway --launch-broker "$1" '
+                                   f"{self.folder}/run mosquitto")
+        self.start("launch")
         has_ipv6 = Path("/proc/net/if_inet6").exists() and Path("/proc/net/if_inet6").read_text()
         for address in ["127.0.0.2"] + ["::1"] * bool(has_ipv6):
             self.assertEqual(self.get("/", UPGRADE, address)[0], 101)

@@ -1,6 +1,8 @@
 // Machines that join with a token, and what their certificates let them claim.
 #include <gmock/gmock.h>
 
+#include <chrono>
+#include <filesystem>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <thread>
@@ -28,7 +30,7 @@ class JoinedCluster : public GuardedCluster {
   // Returns false if the text has not appeared after a minute.
   template <typename Text>
   static bool appears(const std::string& part, const Text& text) {
-    for (int i = 0; i < 600; ++i, std::this_thread::sleep_for(Milliseconds(100))) {
+    for (int i = 0; i < 600; ++i, std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
       if (text().find(part) != std::string::npos) return true;
     }
     return false;

@@ -80,7 +80,7 @@ TEST_F(Joining, NobodyTakesAnothersName) {
                            "hub",
                            "hub-seat",
                            "operator",
-                           "gateway-operator",
+                           "hyps-gateway-operator",
                            "broker",
                            "anonymous",
                            "ca",
