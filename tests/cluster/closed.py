@@ -36,7 +36,7 @@ def connection_in(text):
     return re.search(r"mosquitto_pub (.*?) -t ", text)[1].split()
 
 
-def refusal(connection, topic="hyps/query"):
+def refusal(connection, topic="home/test"):
     """What the broker has against a message, or an empty string."""
     return subprocess.run(["mosquitto_pub", *connection, "-q", "1", "-t", topic, "-m", "{}"],
                           capture_output=True, text=True, timeout=60).stderr
