@@ -11,6 +11,7 @@ string(REPLACE "listener 1883" "listener 1884" mosquitto "${mosquitto}")
 string(REPLACE "/usr/local/share" "/usr/share" mosquitto "${mosquitto}")
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/mosquitto.conf "${mosquitto}")
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/mosquitto.conf DESTINATION /usr/share/hyps)
+install(DIRECTORY DESTINATION /etc/hyps)
 install(PROGRAMS broker floating-address DESTINATION /usr/lib/hyps)
 
 set(models ${PROJECT_SOURCE_DIR}/models)

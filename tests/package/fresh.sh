@@ -45,13 +45,6 @@ for ((i = 0; i < 2 * $(nproc); i++)); do systemd-run --unit "load-$i" sh -c 'whi
 eventually prints ' [0-9]+\.[0-9]x' hyps get workers
 systemctl stop 'load-*'
 
-# A reload applies the user's limits, but nothing opens the broker.
-printf '%s\n' 'allow_anonymous true' 'per_listener_settings true' >/etc/hyps/mosquitto.d/open.conf
-sed -i 's/^max_queued_messages .*/max_queued_messages 19999/' /etc/hyps/mosquitto.conf
-systemctl reload hyps-broker
-grep 'max_queued_messages 19999' /run/hyps-broker/proxied.conf
-expect_closed
-
 # Repeating init keeps everything, and restarts nothing.
 hub=$(systemctl show --value --property MainPID hyps-hub)
 prints "Username +home-assistant" hyps access add home-assistant
@@ -60,6 +53,13 @@ eventually mosquitto_sub -h 127.0.0.1 -p 1884 -t hyps/status -C 1 -W 10
 hyps init --no-anonymous
 eventually prints 'not authori[sz]ed|bad user name' mosquitto_sub -h 127.0.0.1 -p 1884 -t hyps/status -C 1 -W 10
 [[ $(systemctl show --value --property MainPID hyps-hub) == "$hub" ]]
+
+# A reload applies the user's limits, but nothing opens the broker.
+printf '%s\n' 'allow_anonymous true' 'per_listener_settings true' >/etc/hyps/mosquitto.d/open.conf
+sed -i 's/^max_queued_messages .*/max_queued_messages 19999/' /etc/hyps/mosquitto.conf
+systemctl reload hyps-broker
+grep 'max_queued_messages 19999' /run/hyps-broker/proxied.conf
+expect_closed
 
 prints 'Username +home-assistant' hyps init --secure --min-tls 1.2 --home-assistant
 /var/lib/dpkg/info/hyps.postinst configure
