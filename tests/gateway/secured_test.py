@@ -164,11 +164,15 @@ class Secured(unittest.TestCase):
         site, names = self.site, ["gateway-operator", "gateway-guest", "hub-inputs"]
         for name in names:
             site.issue(name, "user")
+        site.issue("guest", "guest")
         site.start()
         (site.home / "in.jpg").write_bytes(jpeg())
         for name in names:
             site.hyps("infer", "--model", "det", "in.jpg", **site.certificate(name))
-            self.assertIn("may not", site.hyps("get", "jobs", code=4, **site.certificate(name)))
+            self.assertIn("may not", site.hyps("drain", "w1", code=4, **site.certificate(name)))
+        clients, topic = [site.client(name) for name in ["guest", *names]], "hyps/c/hyps-guest/a"
+        site.client("hub").publish(topic, b"picture")
+        self.assertEqual([one.payloads(topic) for one in clients], [[b"picture"], [], [], []])
         session = site.log_in(site.add_login("alice", "operator"))
         self.expect(200, "", site.act("undrain", session, RESUME))
 
