@@ -86,12 +86,7 @@ Status Client::connect() {
       }
     });
   };
-  mqtt.refused = [this](const std::string& topic) {
-    update([&] {
-      forbidden_.insert(topic);
-      refused_.insert(topic);
-    });
-  };
+  mqtt.refused = [this](const std::string& topic) { update([&] { forbidden_.insert(topic); }); };
   HYPS_TRY(bus_, options_.make_bus(mqtt, self_));
   bus_->subscribe(bus::inbox(self_));
   bus_->subscribe(answer_topic());
@@ -105,7 +100,6 @@ Status Client::connect() {
             update([this] {
               ++connections_;
               obstacle_ = bus::Obstacle::unreachable;
-              refused_.clear();
             });
           },
       .disconnected = [this](const std::string&) { update([this] { online_hubs_.clear(); }); },
@@ -148,17 +142,7 @@ bool Client::wait(Lock& lock, Milliseconds timeout, const std::function<bool()>&
   return has_happened;
 }
 
-Status Client::publish(bus::Message message) {
-  Lock lock(mutex_);
-  refused_.erase(message.topic);
-  lock.unlock();
-  return bus_->publish(std::move(message));
-}
-
-bool Client::was_refused(const std::string& topic) const {
-  const Lock lock(mutex_);
-  return refused_.contains(topic);
-}
+Status Client::publish(bus::Message message) { return bus_->publish(std::move(message)); }
 
 Status Client::publish_unlocked(Lock& lock, bus::Message message) {
   lock.unlock();

@@ -91,8 +91,6 @@ class Client {
   [[nodiscard]] Status check_access(const ModelName& model) const;
 
   Status publish(bus::Message message);
-  // Whether the broker has refused the latest message on this topic since it connected.
-  [[nodiscard]] bool was_refused(const std::string& topic) const;
   // For answers to images: messages on answer_topic(), and on watched ones.
   [[nodiscard]] std::string answer_topic() const { return "hyps/c/" + self_.id + "/answer"; }
   std::optional<bus::Message> next_message(Milliseconds timeout);
@@ -154,7 +152,6 @@ class Client {
   bus::Obstacle obstacle_ = bus::Obstacle::unreachable;
   std::string dropped_reason_;           // why the broker did not take what was last refused
   std::set<std::string> forbidden_;      // Topics on which the broker has refused a message.
-  std::set<std::string> refused_;        // Like forbidden_, but tick() does not clear it.
   std::optional<bool> may_send_frames_;  // It is unknown before the first image.
   // A caller adds an entry to these three while it waits, so that late replies are dropped.
   std::map<std::uint64_t, std::optional<Result<std::string>>> replies_;

@@ -150,14 +150,6 @@ std::vector<std::string> Fleet::problems() const {
                     fmt::format("the webhooks of {} have problems, which `hyps get cameras` lists",
                                 fmt::join(failing, ", ")));
   }
-  const bool is_blocked = std::ranges::any_of(feeds_, [this](const auto& feed) {
-    return client_.was_refused(camera_topic(feed.first, "events"));
-  });
-  if (is_blocked) {
-    problems.emplace_back(
-        "the broker's access list blocks hyps/camera/+/events; run `sudo hyps certs "
-        "upgrade` on the broker's machine, or deploy/secure.sh for containers");
-  }
   return problems;
 }
 

@@ -1,7 +1,5 @@
 #include "services/hub/driver/input_session.hpp"
 
-#include <filesystem>
-
 #include "common/cluster/service/program.hpp"
 
 namespace hyps::hub {
@@ -15,12 +13,9 @@ InputSession::InputSession(const Config& config, bus::Host& host, const bus::Add
     options_.port = broker.port;
     options_.tracker.reset();
   }
-  // A secured broker allows each certificate one connection.
-  if (config.broker.certificate.empty()) {
+  // A broker with settings from an earlier release allows each certificate one connection.
+  if (config.broker.certificate.empty() || options_.tls.certificate != config.broker.certificate)
     name_ = options_.client_id;
-  } else if (options_.tls.certificate != config.broker.certificate) {
-    name_ = std::filesystem::path(options_.tls.certificate).stem();
-  }
 }
 
 bus::Session& InputSession::open(const bus::Session::Handlers& handlers) {
