@@ -28,8 +28,8 @@ Result<StoredLogins> fetch_logins(const Cli& cli) {
   HYPS_TRY(const std::string file, trusted_authority(cli));
   if (file.empty()) {
     return invalid(
-        "this cluster has no logins, because it is open or has its own broker; close it with "
-        "`deploy/cluster.sh up`, or `sudo hyps init` with the package");
+        "logins need a closed cluster and an operator's certificate; run this on the first machine "
+        "of one from `deploy/cluster.sh up` or `sudo hyps init`");
   }
   HYPS_TRY(auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(std::string authority, certs::key_digest_in(file));
