@@ -222,7 +222,7 @@ class Proxy(unittest.TestCase):
             f"listener {self.ports['websockets']}\nprotocol websockets\nbind_interface lo")
         # The package's script would confine this open broker.
         self.file.write_text(self.file.read_text() + self.own.read_text())
-        self.add_program("launch", f'HYPS_LOOPBACK_ONLY=true exec hyps-gateway --launch-broker "$1" '
+        self.add_program("launch", 'HYPS_LOOPBACK_ONLY=true exec hyps-gateway --launch-broker "$1" '
                                    f"{self.folder}/run mosquitto")
         self.start("launch")
         has_ipv6 = Path("/proc/net/if_inet6").exists() and Path("/proc/net/if_inet6").read_text()

@@ -69,8 +69,9 @@ class Access : public testing::Test {
   }
   static std::unique_ptr<Guest> guest(const std::string& name, int port, const std::string& id = {},
                                       const std::string& connection = {}) {
-    return std::make_unique<Guest>(port, guarded_->certificate(name), id.empty() ? "test-" + name : id,
-                                   guarded_->folder() / "ca.crt", connection);
+    return std::make_unique<Guest>(port, guarded_->certificate(name),
+                                   id.empty() ? "test-" + name : id, guarded_->folder() / "ca.crt",
+                                   connection);
   }
   static std::unique_ptr<Guest> hub() { return guest("hub", guarded_->services()); }
 
