@@ -248,4 +248,4 @@ class Open(unittest.TestCase):
         site = self.enterContext(Installation()).start()
         self.assertEqual(site.json("get", "status")["access"], "open")
         self.assertRegex(site.hyps("get", "status"), "anyone who can reach.*\n.*to close it")
-        self.assertIn("close it with", site.hyps("login", "add", "alice", code=4))
+        self.assertIn("need a closed cluster", site.hyps("login", "add", "alice", code=4))

@@ -20,9 +20,9 @@
 #include "services/broker/plugin_file.hpp"
 #include "services/cli/cluster/passwords.hpp"
 #include "services/cli/cluster/stored_access_list.hpp"
-#include "services/cli/install/listeners.hpp"
-#include "services/cli/install/settings.hpp"
 #include "services/cli/local/host_names.hpp"
+#include "services/cli/local/listeners.hpp"
+#include "services/cli/local/settings.hpp"
 
 namespace hyps::cli {
 

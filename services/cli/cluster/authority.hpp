@@ -13,6 +13,8 @@
 namespace hyps::cli {
 
 inline constexpr const char* kCertificates = "/etc/hyps/certs";
+// Root's certificate on a machine that has a gateway, but no hub.
+inline constexpr const char* kJoinedOperator = "/etc/hyps/operator";
 inline constexpr int kCertificateDays = 3650;
 
 // What is not given stays as it is.

@@ -16,7 +16,6 @@
 #include "common/cluster/transport/leader_tracker.hpp"
 #include "common/cluster/transport/probe.hpp"
 #include "services/cli/cluster/authority.hpp"
-#include "services/cli/install/credentials.hpp"
 #include "services/cli/local/cluster_note.hpp"
 
 namespace hyps::cli {

@@ -10,8 +10,8 @@
 #include "common/vision/video/address.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/passwords.hpp"
-#include "services/cli/install/listeners.hpp"
 #include "services/cli/local/host_names.hpp"
+#include "services/cli/local/listeners.hpp"
 #include "services/cli/output/shell_word.hpp"
 
 namespace hyps::cli {

@@ -13,11 +13,11 @@
 #include "services/cli/install/control_node.hpp"
 #include "services/cli/install/credentials.hpp"
 #include "services/cli/install/installed.hpp"
-#include "services/cli/install/listeners.hpp"
 #include "services/cli/install/ports.hpp"
 #include "services/cli/joining/admission.hpp"
 #include "services/cli/joining/exchange.hpp"
 #include "services/cli/local/host_names.hpp"
+#include "services/cli/local/listeners.hpp"
 
 namespace hyps::cli {
 

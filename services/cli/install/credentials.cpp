@@ -12,9 +12,9 @@
 #include "common/cluster/security/certs.hpp"
 #include "common/cluster/security/policy.hpp"
 #include "services/cli/install/installed.hpp"
-#include "services/cli/install/listeners.hpp"
 #include "services/cli/joining/admission.hpp"
 #include "services/cli/local/command.hpp"
+#include "services/cli/local/listeners.hpp"
 #include "services/cli/output/output_files.hpp"
 
 namespace hyps::cli {

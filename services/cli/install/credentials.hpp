@@ -7,14 +7,12 @@
 #include "common/base/result.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
-#include "services/cli/install/settings.hpp"
+#include "services/cli/local/settings.hpp"
 
 namespace hyps::cli {
 
 // The gateway's unit can read this folder, but not the one with the worker's key.
 inline constexpr const char* kGatewayFolder = "/etc/hyps/gateway";
-// Root's certificate on a machine that has a gateway, but no hub.
-inline constexpr const char* kJoinedOperator = "/etc/hyps/operator";
 
 bool has_own_file(const std::string& name);  // Below kCertificates.
 std::filesystem::path own_certificate_of(const std::string& holder);

@@ -10,7 +10,7 @@
 #include "common/api/replies/replies.hpp"
 #include "common/base/result.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/install/settings.hpp"
+#include "services/cli/local/settings.hpp"
 
 namespace hyps::cli {
 

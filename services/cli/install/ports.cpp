@@ -9,8 +9,8 @@
 #include "common/cluster/security/policy.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/install/installed.hpp"
-#include "services/cli/install/listeners.hpp"
 #include "services/cli/joining/exchange.hpp"
+#include "services/cli/local/listeners.hpp"
 #include "services/cli/local/taken_port.hpp"
 
 namespace hyps::cli {

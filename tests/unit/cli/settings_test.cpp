@@ -1,5 +1,5 @@
 // What `hyps init` and `hyps join` write into files that people edit too.
-#include "services/cli/install/settings.hpp"
+#include "services/cli/local/settings.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "services/cli/install/settings.hpp"
+#include "services/cli/local/settings.hpp"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "services/cli/install/listeners.hpp"
+#include "services/cli/local/listeners.hpp"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 
 #include "common/base/text.hpp"
 #include "services/broker/plugin_file.hpp"
-#include "services/cli/install/settings.hpp"
+#include "services/cli/local/settings.hpp"
 
 namespace hyps::cli {
 namespace {
