@@ -7,28 +7,30 @@
 
 namespace hyps::broker {
 
-// The launcher subscribes this absent client to the statistics, so that the plugin sees them.
+// The launcher subscribes this absent client to the statistics and inputs, so that the plugin sees
+// them.
 inline constexpr const char* kStatisticsClient = "hyps:@statistics";
-inline constexpr const char* kUptimeTopic = "$SYS/broker/uptime";
-inline constexpr const char* kStoredTopic = "$SYS/broker/store/messages/count";
 inline constexpr const char* kStoredBytesTopic = "$SYS/broker/store/messages/bytes";
-inline constexpr const char* kRetainedTopic = "$SYS/broker/retained messages/count";
 
 struct Options {
-  std::string input_session;  // The client ID of the hub's session.
-  int session_file = -1;      // A descriptor, because Mosquitto may change its user.
+  bool has_sessions = false;  // The launcher has prepared them. Otherwise, there is only the gate.
+  // These are descriptors, because Mosquitto may change its user.
+  int session_file = -1;
+  int spool_file = -1;
   bool is_file_lasting = false;
+  bool has_outward_bridge = false;  // It may pass the images on, and never have a hub.
   bool has_other_plugins = false;
   std::int64_t memory_bytes = INT64_MAX;
   // Mosquitto's limits for each client.
   std::int64_t max_queued_bytes = INT64_MAX;
   std::int64_t max_queued_messages = INT64_MAX;
-  std::int64_t max_inflight_bytes = INT64_MAX;
+  std::int64_t max_packet_bytes = INT64_MAX;
   std::string access_folder = {};  // From kAccessSetting. It is empty if the broker is open.
   std::string received_policy = {};
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Options, input_session, session_file, is_file_lasting,
-                                   has_other_plugins, memory_bytes, max_queued_bytes,
-                                   max_queued_messages, max_inflight_bytes, received_policy)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Options, has_sessions, session_file, spool_file, is_file_lasting,
+                                   has_outward_bridge, has_other_plugins, memory_bytes,
+                                   max_queued_bytes, max_queued_messages, max_packet_bytes,
+                                   received_policy)
 
 }  // namespace hyps::broker

@@ -14,8 +14,9 @@ constexpr std::int64_t kSlotBytes = 2 << 20;
 struct Slot {
   std::int64_t version = 0;
   std::vector<bus::plugin::Session> sessions;
+  bus::plugin::SpoolRules rules;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Slot, version, sessions)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Slot, version, sessions, rules)
 
 // Mosquitto would not start with anything else in its database.
 bool is_sound(const bus::plugin::Session& session) {
@@ -38,18 +39,19 @@ SessionFile::SessionFile(int fd) : fd_(fd) {
         !std::ranges::all_of(slot->sessions, is_sound))
       continue;
     version_ = slot->version;
-    sessions_ = std::move(slot->sessions);
+    saved_ = {std::move(slot->sessions), std::move(slot->rules)};
   }
 }
 
-bool SessionFile::write(std::vector<bus::plugin::Session> sessions) {
-  const std::string text = bus::plugin::encode(Slot{version_ + 1, sessions}) + '\n';
+bool SessionFile::write(Saved saved) {
+  const std::string text =
+      bus::plugin::encode(Slot{version_ + 1, saved.sessions, saved.rules}) + '\n';
   const std::int64_t offset = version_ % 2 * kSlotBytes;
   if (std::ssize(text) > kSlotBytes ||
       ::pwrite(fd_, text.data(), text.size(), offset) != std::ssize(text) || ::fdatasync(fd_) != 0)
     return false;
   ++version_;
-  sessions_ = std::move(sessions);
+  saved_ = std::move(saved);
   return true;
 }
 

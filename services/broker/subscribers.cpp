@@ -1,6 +1,7 @@
 #include "services/broker/subscribers.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "common/cluster/transport/bus.hpp"
@@ -11,10 +12,11 @@ namespace {
 using bus::plugin::kUnknown;
 
 constexpr std::size_t kMaxSessionBytes = 8U << 10U;  // It limits the names and filters.
-constexpr std::size_t kMaxUnconfirmed = 50'000;      // More than a queue holds.
-// A user's own access list may withhold some results from a wildcard, which makes counting them
-// unreliable.
-constexpr Milliseconds kWildcardMargin{120'000};
+// A session's queue at the broker gets no more than this, and the rest waits on the hub's disk.
+constexpr std::int64_t kWindowResults = 1000;
+constexpr std::int64_t kWindowResultBytes = 4 << 20;
+constexpr Milliseconds kUsualConfirmation{1000};
+constexpr Milliseconds kTimeToSubscribe{1000};
 // With a longer backlog of other messages, a queue might drop results.
 constexpr Milliseconds kShortBacklog{2000};
 constexpr Milliseconds kLongestBacklog{120'000};
@@ -44,25 +46,44 @@ bool may_match_results(const std::string& filter) {
   return bus::matches(filter, output) || bus::matches(filter, output + "/short");
 }
 
-bool may_miss_by_rights(const bus::plugin::Session& session) {
-  return !session.user.empty() && std::ranges::any_of(session.filters, [](const auto& one) {
-    return one.first.find_first_of("+#") != std::string::npos;
-  });
+bool is_current(const bus::plugin::Session& session, std::int64_t today) {
+  return today - session.seen_day <= (session.may_be_transient ? 1 : bus::plugin::kSessionDays);
 }
 
 }  // namespace
 
-Subscribers::Subscribers(const std::vector<bus::plugin::Session>& restored, bool has_gate)
-    : has_gate_(has_gate) {
-  for (const auto& session : restored) subscribers_[session.id] = {session};
+// Only hyps publishes on these topics, and it retains nothing there, so no option has an effect. A
+// session that may have ended gets only results, which wait at the hub and not in its queue.
+bool is_restorable(const bus::plugin::Session& session) {
+  return std::ranges::all_of(session.filters, [&](const auto& one) {
+    const auto covers = [&](const char* ours) { return bus::matches(ours, one.first); };
+    return covers("hyps/+/output/#") ||
+           (!session.may_be_transient &&
+            std::ranges::any_of(std::array{"hyps/+/events", "hyps/camera/+/events",
+                                           "hyps/camera/+/result", "hyps/c/+/#", "answers/+/#"},
+                                covers));
+  });
+}
+
+Subscribers::Subscribers(const std::vector<bus::plugin::Session>& restored, const Options& options)
+    : window_results_(std::min(kWindowResults, options.max_queued_messages / 2 + 1)),
+      window_bytes_(std::min(kWindowResultBytes, options.max_queued_bytes / 4 + 1)) {
+  for (const auto& session : restored) (subscribers_[session.id] = {session}).is_restored = true;
 }
 
 void Subscribers::set_time(Milliseconds steady, std::int64_t day) {
-  now_ = steady;
-  if (std::exchange(today_, day) == day) return;
+  const bool is_new_second = std::exchange(now_, steady).count() / 1000 != steady.count() / 1000;
+  if (std::exchange(today_, day) == day && !is_new_second) return;
   for (auto& [id, one] : subscribers_) {
     if (one.is_connected) one.seen_day = day;
+    if (now_ < one.ready_at) continue;
+    for (const std::string& filter : std::exchange(one.old_filters, {})) one.filters.erase(filter);
   }
+  std::erase_if(subscribers_, [&](const auto& entry) {
+    if (is_current(entry.second, day)) return false;
+    abandon(entry.second);
+    return true;
+  });
 }
 
 // ---- Sessions -----------------------------------------------------------------------------------
@@ -77,28 +98,50 @@ std::string_view Subscribers::user_of(std::string_view id) const {
   return found == subscribers_.end() ? std::string_view() : found->second.user;
 }
 
-Subscribers::Subscriber* Subscribers::add(const Client& client) {
-  if (client.id.size() + client.user.size() > kMaxSessionBytes) return nullptr;
-  const std::string id(client.id);
-  if (subscribers_.size() >= bus::plugin::kMaxSessions) {
-    const auto oldest = std::ranges::min_element(subscribers_, {}, [](const auto& entry) {
-      const Subscriber& one = entry.second;
-      return std::tuple(one.is_connected, !one.may_be_transient, one.seen_day);
-    });
-    if (oldest->second.is_connected || (client.starts_clean && !oldest->second.may_be_transient))
-      return nullptr;
-    end(oldest->second);
+// The sessions that get results, and the others, each have a limit for every user.
+bool Subscribers::make_room(std::string_view user, bool gets_results, bool is_transient) {
+  const auto rank = [](const Subscriber& one) {
+    return std::tuple(one.is_connected, !one.may_be_transient, one.seen_day, one.departure);
+  };
+  std::size_t count = 0;
+  const Subscriber* oldest = nullptr;
+  for (const auto& [id, one] : subscribers_) {
+    if (one.user != user || one.gets_results != gets_results) continue;
+    ++count;
+    if (oldest == nullptr || rank(one) < rank(*oldest)) oldest = &one;
   }
-  Subscriber& added = subscribers_[id] = {{id, std::string(client.user)}};
-  added.is_new = ended_.erase(added.id) > 0 || client.starts_clean;
-  added.may_be_transient = client.starts_clean;
-  return &added;
+  if (oldest == nullptr || count < bus::plugin::kMaxSessionsPerUser) return true;
+  if (oldest->is_connected || (is_transient && !oldest->may_be_transient)) return false;
+  if (gets_results && !oldest->may_be_transient &&
+      displaced_.size() < bus::plugin::kMaxSessionsPerUser)
+    displaced_.insert(oldest->id);
+  abandon(*oldest);
+  end(*oldest);
+  return true;
+}
+
+bool Subscribers::follow(Subscriber& subscriber) {
+  if (subscriber.gets_results) return true;
+  if (!make_room(subscriber.user, /*gets_results=*/true, subscriber.may_be_transient)) return false;
+  subscriber.gets_results = is_urgent_ = true;
+  return true;
+}
+
+// Mosquitto keeps a restored session for ever, so its queue must not fill.
+void Subscribers::abandon(const Subscriber& subscriber) {
+  if (subscriber.is_restored) abandoned_.insert(subscriber.id);
 }
 
 void Subscribers::end(const Subscriber& subscriber) {
-  if (ended_.size() < bus::plugin::kMaxSessions) ended_.insert(subscriber.id);
+  if (subscriber.gets_results && ended_.size() < bus::plugin::kMaxSessionsPerUser)
+    ended_.insert(subscriber.id);
   subscribers_.erase(std::string(subscriber.id));
   is_urgent_ = true;
+}
+
+void Subscribers::wait_for_backlog(Subscriber& subscriber) const {
+  const Milliseconds backlog = std::exchange(subscriber.backlog, {});
+  if (backlog > kShortBacklog) subscriber.ready_at = now_ + std::min(backlog, kLongestBacklog);
 }
 
 void Subscribers::see(const Client& client) {
@@ -109,34 +152,52 @@ void Subscribers::see(const Client& client) {
   if (client.starts_clean) return end(*one);
   one->connection = client.connection;
   one->is_connected = true;
-  one->is_paused = one->may_be_transient = false;
-  const Milliseconds backlog = std::exchange(one->backlog, {});
-  if (backlog > kShortBacklog) one->ready_at = now_ + std::min(backlog, kLongestBacklog);
+  one->is_paused = one->may_be_transient = one->is_restored = false;
+  wait_for_backlog(*one);
   one->seen_day = today_;
   is_urgent_ = true;
 }
 
-void Subscribers::subscribe(const Client& client, const std::string& filter, int qos) {
+bool Subscribers::subscribe(const Client& client, const std::string& filter, int qos) {
+  // Mosquitto chooses one member of a group for each message, and does not show a plugin which.
+  if (constexpr std::string_view kShared = "$share/"; filter.starts_with(kShared)) {
+    return client.starts_clean || qos == 0 ||
+           !may_match_results(filter.substr(filter.find('/', kShared.size()) + 1));
+  }
   if (Subscriber* known = find(client); known != nullptr && !known->is_connected) {
     known->connection = nullptr;  // A new connection can have the address of one that has ended.
-    if (!client.has_subscriptions) lose_queue(*known);
+    if (!client.has_subscriptions) {
+      lose_queue(*known);
+      for (const auto& [old, old_qos] : known->filters) known->old_filters.insert(old);
+    }
   }
   see(client);
   Subscriber* one = find(client);
-  const bool may_last =
-      !client.starts_clean ||
-      (client.is_mqtt5 && qos > 0 && !is_random(client.id) && may_match_results(filter));
-  if (one == nullptr && may_last) one = add(client);
-  if (one == nullptr) return;
+  const bool gets_results = qos > 0 && may_match_results(filter);
+  if (one == nullptr) {
+    if (client.starts_clean && !(client.is_mqtt5 && gets_results && !is_random(client.id)))
+      return true;
+    if (client.id.size() + client.user.size() > kMaxSessionBytes ||
+        !make_room(client.user, gets_results, client.starts_clean))
+      return client.starts_clean || !gets_results;
+    const std::string id(client.id);
+    one = &(subscribers_[id] = {{id, std::string(client.user)}});
+    one->is_new = ended_.erase(id) > 0 || client.starts_clean;
+    one->may_be_transient = client.starts_clean;
+    one->gets_results = gets_results;
+  }
   one->connection = client.connection;
   one->is_connected = true;
   one->seen_day = today_;
+  if (gets_results && !follow(*one)) return false;
   one->filters[filter] = qos;
-  if (bytes_of(*one) > kMaxSessionBytes) {
-    one->filters.erase(filter);
-    one->has_all_filters = false;
-  }
+  one->old_filters.erase(filter);
+  if (!one->old_filters.empty()) one->ready_at = now_ + kTimeToSubscribe;
   is_urgent_ = true;
+  if (bytes_of(*one) <= kMaxSessionBytes) return true;
+  one->filters.erase(filter);
+  one->has_all_filters = false;
+  return client.starts_clean || !gets_results;
 }
 
 void Subscribers::unsubscribe(const Client& client, const std::string& filter) {
@@ -147,15 +208,22 @@ void Subscribers::unsubscribe(const Client& client, const std::string& filter) {
   if (one->filters.empty()) end(*one);
 }
 
+// This never ends a session, because Mosquitto marks a connection as clean when its client replaces
+// it.
 void Subscribers::disconnect(const Client& client) {
-  see(client);
   Subscriber* one = find(client);
-  if (one != nullptr) one->is_connected = false;
+  if (one == nullptr) return;
+  if (client.connection != nullptr) one->connection = client.connection;
+  one->is_connected = false;
+  one->seen_day = today_;
+  one->departure = ++departures_;
 }
 
-bool Subscribers::is_current(const Subscriber& subscriber) const {
-  return today_ - subscriber.seen_day <=
-         (subscriber.may_be_transient ? 1 : bus::plugin::kSessionDays);
+// Any topic can be a response topic, so a session gets results once an image has named its topic.
+void Subscribers::note_response_topic(const std::string& topic) {
+  for (auto& [id, one] : subscribers_) {
+    if (!one.gets_results && queues(one, topic)) follow(one);
+  }
 }
 
 // ---- Results ------------------------------------------------------------------------------------
@@ -165,50 +233,86 @@ void Subscribers::lose_queue(Subscriber& subscriber) {
   if (!subscriber.unconfirmed.empty())
     subscriber.position = subscriber.unconfirmed.front().number - 1;
   subscriber.unconfirmed.clear();
+  subscriber.unconfirmed_bytes = 0;
+  subscriber.is_full = false;
   subscriber.backlog = {};
 }
 
 // A slow client reads a megabyte or 1,000 messages per second.
 void Subscribers::note_other_message(const Client& client, std::size_t bytes) {
   Subscriber* one = find(client);
-  if (one != nullptr && !one->is_connected) one->backlog += Milliseconds(1 + bytes / 1000);
+  if (one != nullptr && (!one->is_connected || one->is_full))
+    one->backlog += Milliseconds(1 + bytes / 1000);
 }
 
 void Subscribers::follow_run(std::int64_t run) {
   if (std::exchange(run_, run) == run) return;
   latest_ = 0;
   for (auto& [id, one] : subscribers_) {
+    confirm_until(one, INT64_MAX);
     one.position = one.acknowledged = kUnknown;
-    one.unconfirmed.clear();
   }
   is_urgent_ = true;
 }
 
-void Subscribers::begin_result(std::string topic, const bus::plugin::Mark& mark) {
+// Another client may be the one that holds the session's results, which only a result for this
+// session alone can show.
+bool Subscribers::needs_probe(const Subscriber& subscriber) const {
+  if (!subscriber.is_connected || subscriber.unconfirmed.empty()) return false;
+  const Delivery& oldest = subscriber.unconfirmed.front();
+  return subscriber.last_alone < oldest.routing && now_ - oldest.time > kUsualConfirmation;
+}
+
+bool Subscribers::is_ready(const Subscriber& subscriber) const {
+  return !subscriber.is_paused && now_ >= subscriber.ready_at &&
+         (!subscriber.is_full || needs_probe(subscriber));
+}
+
+std::int64_t Subscribers::begin_result(std::string topic, const bus::plugin::Mark& mark,
+                                       std::size_t bytes) {
   follow_run(mark.run);
   latest_ = std::max(latest_, mark.number);
-  result_ = {std::move(topic), mark};
-  for (auto& [id, one] : subscribers_) one.was_offered = one.has_taken = one.is_forbidden = false;
+  result_ = {std::move(topic), mark, static_cast<std::int64_t>(bytes)};
+  for (auto& [id, one] : subscribers_) {
+    one.was_offered = one.has_taken = one.is_forbidden = false;
+    if (mark.is_repeat && one.position >= mark.after && one.position < mark.number &&
+        needs_probe(one) && is_ready(one) && queues(one, result_->topic))
+      result_->only_for = id;
+  }
+  return ++routings_;
+}
+
+bool Subscribers::take(Subscriber& subscriber) {
+  const bus::plugin::Mark& mark = result_->mark;
+  subscriber.was_offered = true;
+  subscriber.is_paused =
+      subscriber.is_paused || (!subscriber.is_connected && subscriber.backlog > kShortBacklog);
+  if (!is_ready(subscriber)) return false;
+  if (subscriber.position == kUnknown) return !mark.is_repeat;
+  if (subscriber.position < mark.after || subscriber.position >= mark.number) return false;
+  if (result_->only_for.empty() ? needs_probe(subscriber) : result_->only_for != subscriber.id) {
+    is_urgent_ = true;
+    return false;
+  }
+  subscriber.position = mark.number;
+  subscriber.unconfirmed.push_back({mark.number, routings_, result_->bytes, now_});
+  subscriber.unconfirmed_bytes += result_->bytes;
+  subscriber.is_full = std::ssize(subscriber.unconfirmed) >= window_results_ ||
+                       subscriber.unconfirmed_bytes >= window_bytes_;
+  // The broker checks this one result again when the client returns, which shows its return.
+  subscriber.is_paused = !subscriber.is_connected;
+  subscriber.has_taken = true;
+  return true;
 }
 
 bool Subscribers::may_receive(const Client& client) {
   if (!result_) return true;
-  const bus::plugin::Mark& mark = result_->mark;
   Subscriber* one = find(client);
-  if (one == nullptr || !queues(*one, result_->topic)) return !mark.is_repeat;
-  one->was_offered = true;
-  if (one->has_taken) return true;  // It has several matching filters.
-  one->is_paused = one->is_paused || one->backlog > kShortBacklog;
-  if (one->is_paused || now_ < one->ready_at) return false;
-  if (one->position == kUnknown) return !mark.is_repeat;
-  if (one->position < mark.after || one->position >= mark.number) return false;
-  one->position = mark.number;
-  one->unconfirmed.push_back({mark.number, now_});
-  if (one->unconfirmed.size() > kMaxUnconfirmed) one->unconfirmed.pop_front();
-  // The broker checks this one result again when the client returns, which shows its return.
-  one->is_paused = !one->is_connected;
-  one->has_taken = true;
-  return true;
+  const bool is_followed = one != nullptr && one->gets_results && queues(*one, result_->topic);
+  if (is_followed && one->has_taken) return true;  // It has several matching filters.
+  const bool receives = is_followed ? take(*one) : !result_->mark.is_repeat;
+  result_->receivers += receives ? 1 : 0;
+  return receives;
 }
 
 void Subscribers::withhold(const Client& client) {
@@ -220,10 +324,12 @@ void Subscribers::end_result() {
   if (!result) return;
   for (auto at = subscribers_.begin(); at != subscribers_.end();) {
     Subscriber& one = (at++)->second;
+    if (!one.gets_results || !one.old_filters.empty()) continue;
+    if (one.has_taken && result->receivers == 1) one.last_alone = routings_;
     if (one.is_forbidden || !queues(one, result->topic)) {
       if (one.position >= result->mark.after)
         one.position = std::max(one.position, result->mark.number);
-    } else if (!one.was_offered && one.may_be_transient) {
+    } else if (!one.was_offered && one.may_be_transient && !one.is_restored) {
       end(one);
     } else if (!one.was_offered) {
       lose_queue(one);
@@ -237,55 +343,68 @@ void Subscribers::end_result() {
 void Subscribers::resume(const bus::plugin::Resume& resume) {
   follow_run(resume.run);
   latest_ = std::max(latest_, resume.latest);
-  ended_.clear();
+  for (const std::string& id : resume.forgotten) {
+    ended_.erase(id);
+    displaced_.erase(id);
+  }
   for (auto& [id, one] : subscribers_) {
     const auto found = resume.acknowledged.find(one.id);
     if (found == resume.acknowledged.end()) continue;
     one.is_new = false;
     one.position = std::max(one.position, found->second);
-    while (!one.unconfirmed.empty() && one.unconfirmed.front().number <= found->second)
-      one.unconfirmed.pop_front();
+    confirm_until(one, found->second);
   }
   is_urgent_ = true;
 }
 
-// A client acknowledges in order, so whatever the broker still holds for it is among its latest.
-void Subscribers::confirm(std::size_t held) {
+void Subscribers::confirm_until(Subscriber& subscriber, Position number) {
+  auto& unconfirmed = subscriber.unconfirmed;
+  for (; !unconfirmed.empty() && unconfirmed.front().number <= number; unconfirmed.pop_front())
+    subscriber.unconfirmed_bytes -= unconfirmed.front().bytes;
+  if (!subscriber.is_full || 2 * std::ssize(unconfirmed) > window_results_ ||
+      2 * subscriber.unconfirmed_bytes > window_bytes_)
+    return;
+  subscriber.is_full = false;
+  wait_for_backlog(subscriber);
+  is_urgent_ = true;
+}
+
+// A client acknowledges in order. The queue of an absent one is only freed when its session ends.
+void Subscribers::confirm(std::int64_t routing) {
   for (auto& [id, one] : subscribers_) {
-    if (!one.is_connected) continue;
-    const Milliseconds before =
-        !has_gate_ && may_miss_by_rights(one) ? now_ - kWildcardMargin : now_;
-    while (one.unconfirmed.size() > held && one.unconfirmed.front().time <= before) {
-      one.unconfirmed.pop_front();
-      is_urgent_ = true;
-    }
+    const auto found = std::ranges::lower_bound(one.unconfirmed, routing, {}, &Delivery::routing);
+    if (one.is_connected && found != one.unconfirmed.end() && found->routing == routing)
+      confirm_until(one, found->number);
   }
 }
 
 bus::plugin::Report Subscribers::report() const {
   bus::plugin::Report report{.run = run_, .latest = latest_};
   report.ended.assign(ended_.begin(), ended_.end());
+  report.displaced.assign(displaced_.begin(), displaced_.end());
+  std::set<Position> behind;
   for (const auto& [id, one] : subscribers_) {
-    if (!is_current(one)) continue;
+    if (!one.gets_results) continue;
     report.sessions.emplace_back(one).acknowledged =
         one.unconfirmed.empty() ? one.position : one.unconfirmed.front().number - 1;
-    const bool is_behind = one.position != kUnknown && one.position < latest_ && !one.is_paused &&
-                           now_ >= one.ready_at;
-    if (is_behind && (report.wants_after == kUnknown || one.position < report.wants_after))
-      report.wants_after = one.position;
+    if (one.position != kUnknown && one.position < latest_ && is_ready(one))
+      behind.insert(one.position);
   }
+  // A session that lacks one result must not wait for another that lacks a week's.
+  if (!behind.empty()) report.wants_after = {*behind.begin(), *behind.rbegin()};
   return report;
 }
 
 std::vector<bus::plugin::Session> Subscribers::to_save() const {
   std::vector<bus::plugin::Session> sessions;
   for (const auto& [id, one] : subscribers_) {
-    if (is_current(one) && one.has_all_filters)
+    if (one.has_all_filters && (one.gets_results || is_restorable(one)))
       sessions.push_back({.id = one.id,
                           .user = one.user,
                           .filters = one.filters,
                           .seen_day = one.seen_day,
-                          .may_be_transient = one.may_be_transient});
+                          .may_be_transient = one.may_be_transient,
+                          .gets_results = one.gets_results});
   }
   return sessions;
 }

@@ -7,6 +7,7 @@
 
 #include "common/base/time.hpp"
 #include "common/cluster/messaging/broker_plugin.hpp"
+#include "services/broker/options.hpp"
 
 namespace hyps::broker {
 
@@ -21,29 +22,39 @@ struct Client {
   bool has_subscriptions = false;
 };
 
+// Whether a restarted Mosquitto can be given the session, although its options are unknown.
+bool is_restorable(const bus::plugin::Session& session);
+
 class Subscribers {
  public:
-  // With a gate, withhold() reports every result that a session may not read.
-  explicit Subscribers(const std::vector<bus::plugin::Session>& restored, bool has_gate = false);
+  explicit Subscribers(const std::vector<bus::plugin::Session>& restored,
+                       const Options& options = {});
 
   void set_time(Milliseconds steady, std::int64_t day);
   // Any access check shows whether its client is connected.
   void see(const Client& client);
-  void subscribe(const Client& client, const std::string& filter, int qos);
+  // Returns false if the subscription must be refused, because its results could not be kept.
+  bool subscribe(const Client& client, const std::string& filter, int qos);
   void unsubscribe(const Client& client, const std::string& filter);
   void disconnect(const Client& client);
+  void note_response_topic(const std::string& topic);
 
-  // The broker routes a marked result between these two calls.
-  void begin_result(std::string topic, const bus::plugin::Mark& mark);
+  // The broker routes a marked result between these two calls. Each routing has a number, and the
+  // first call returns it.
+  std::int64_t begin_result(std::string topic, const bus::plugin::Mark& mark, std::size_t bytes);
   [[nodiscard]] bool may_receive(const Client& client);
   void withhold(const Client& client);
   void end_result();
   void note_other_message(const Client& client, std::size_t bytes);
 
   void resume(const bus::plugin::Resume& resume);
-  // The broker holds no more than this many messages for all its clients.
-  void confirm(std::size_t held);
+  // No client's queue holds the message of this routing any more.
+  void confirm(std::int64_t routing);
 
+  // Whether this is a restored session that has ended without its client.
+  [[nodiscard]] bool is_abandoned(const Client& client) const {
+    return client.connection == nullptr && abandoned_.contains(client.id);
+  }
   // It is empty unless a persistent session has this client ID.
   [[nodiscard]] std::string_view user_of(std::string_view id) const;
   [[nodiscard]] bus::plugin::Report report() const;
@@ -54,15 +65,23 @@ class Subscribers {
  private:
   struct Delivery {
     Position number;
+    std::int64_t routing;
+    std::int64_t bytes;
     Milliseconds time;
   };
   struct Subscriber : bus::plugin::Session {
     bool is_connected = false;
     const void* connection = nullptr;  // The latest one.
+    std::int64_t departure = 0;        // Orders the absent sessions of one day.
     bool is_paused = false;            // It takes no results until its client returns.
+    bool is_restored = false;          // Its client has not connected since the broker started.
     bool has_all_filters = true;
+    std::set<std::string> old_filters = {};     // A client without its session may not renew these.
     Position position = bus::plugin::kUnknown;  // Its queue has had every result up to this one.
     std::deque<Delivery> unconfirmed = {};
+    std::int64_t unconfirmed_bytes = 0;
+    bool is_full = false;         // It takes no results until half of those are confirmed.
+    std::int64_t last_alone = 0;  // The latest routing that went to no other client.
     // An estimate of the time that its client will need for the other messages in its queue.
     Milliseconds backlog{0};
     Milliseconds ready_at{0};
@@ -74,19 +93,33 @@ class Subscribers {
   struct Result {
     std::string topic;
     bus::plugin::Mark mark;
+    std::int64_t bytes = 0;
+    std::string only_for = {};  // The ID of the session that this repeat probes.
+    int receivers = 0;
   };
 
   Subscriber* find(const Client& client);
-  Subscriber* add(const Client& client);
+  bool make_room(std::string_view user, bool gets_results, bool is_transient);
+  bool follow(Subscriber& subscriber);
+  void abandon(const Subscriber& subscriber);
   void end(const Subscriber& subscriber);
+  void wait_for_backlog(Subscriber& subscriber) const;
   static void lose_queue(Subscriber& subscriber);
+  void confirm_until(Subscriber& subscriber, Position number);
   void follow_run(std::int64_t run);
-  [[nodiscard]] bool is_current(const Subscriber& subscriber) const;
+  bool take(Subscriber& subscriber);
+  [[nodiscard]] bool needs_probe(const Subscriber& subscriber) const;
+  [[nodiscard]] bool is_ready(const Subscriber& subscriber) const;
 
-  const bool has_gate_;
+  const std::int64_t window_results_;
+  const std::int64_t window_bytes_;
   std::map<std::string, Subscriber, std::less<>> subscribers_;  // By client ID.
   std::set<std::string> ended_;
+  std::set<std::string> displaced_;
+  std::set<std::string, std::less<>> abandoned_;
   std::optional<Result> result_;
+  std::int64_t routings_ = 0;
+  std::int64_t departures_ = 0;
   std::int64_t run_ = 0;
   Position latest_ = 0;
   Milliseconds now_{0};

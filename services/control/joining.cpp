@@ -59,7 +59,7 @@ Result<Peer> new_incarnation(Peer self, const std::string& other_host) {
   return self;
 }
 
-Result<Peer> decode_request(const Cipher& cipher, std::string_view request) {
+Result<Peer> decode_request(const seal::SecretBox& cipher, std::string_view request) {
   const auto text = cipher.decrypt(request);
   if (!text) {
     return invalid("all control nodes need the same store_key_file and the same hub certificate");
@@ -77,7 +77,7 @@ Result<Peer> decode_request(const Cipher& cipher, std::string_view request) {
   return invalid("the request to join has an invalid name, address or port");
 }
 
-JoinReply decode_reply(const Cipher& cipher, std::string_view reply) {
+JoinReply decode_reply(const seal::SecretBox& cipher, std::string_view reply) {
   if (reply.starts_with(kRefused)) return invalid(std::string(reply.substr(1)));
   if (!reply.starts_with(kAdmitted)) return std::nullopt;
   HYPS_TRY(const std::string text, cipher.decrypt(reply.substr(1)));
@@ -117,7 +117,7 @@ Status check_machine(const Peer& self) {
 
 std::string handle_join(const Options& options, std::string_view request,
                         const JoinHandler& handler) {
-  const Cipher cipher(options.join_secret);
+  const seal::SecretBox cipher(options.join_secret);
   const auto joiner = decode_request(cipher, request);
   const JoinReply reply = joiner ? handler(*joiner) : joiner.error();
   if (!reply) return {kWait};
@@ -142,7 +142,7 @@ Status join_cluster(const Options& options, bus::Bus& bus, const std::string& br
                  },
              .connected = {},
              .disconnected = {}});
-  const Cipher cipher(options.join_secret);
+  const seal::SecretBox cipher(options.join_secret);
   Result<Peer> self = Error();
   Milliseconds last_reply = runtime::now().steady;
   const auto ask = [&]() -> JoinReply {
@@ -182,8 +182,9 @@ Status found_cluster(const Options& options, const Peer& joiner, store::Store& s
   EtcdProcess process(options.folder, membership, identity, options.election_timeout);
   auto etcd = std::make_unique<Etcd>(http::Address{"127.0.0.1", self.port}, identity, kEtcdTimeout);
   HYPS_TRY(membership.self.etcd_id, wait_for_own_leadership(process, *etcd));
-  HYPS_TRY(const auto journal, begin_term(std::move(etcd), Cipher(membership.ledger_secret), {},
-                                          {1, self.name, {membership.self}}));
+  HYPS_TRY(const auto journal,
+           begin_term(std::move(etcd), seal::SecretBox(membership.ledger_secret), {},
+                      {1, self.name, {membership.self}}));
   HYPS_TRY(store::Batch imported, import_records(store, options.placement_of, *journal));
   membership.has_etcd_data = true;
   return write_membership(store, membership, std::move(imported));

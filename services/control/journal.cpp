@@ -15,7 +15,7 @@ std::string head_of(std::int64_t term, std::uint64_t commits) {
 
 class EtcdJournal final : public Journal {
  public:
-  EtcdJournal(std::unique_ptr<Etcd> etcd, Cipher cipher, std::int64_t term,
+  EtcdJournal(std::unique_ptr<Etcd> etcd, seal::SecretBox cipher, std::int64_t term,
               std::shared_ptr<Mirror> mirror)
       : etcd_(std::move(etcd)),
         cipher_(std::move(cipher)),
@@ -50,7 +50,7 @@ class EtcdJournal final : public Journal {
 
  private:
   const std::unique_ptr<Etcd> etcd_;
-  const Cipher cipher_;
+  const seal::SecretBox cipher_;
   const std::int64_t term_;
   const std::shared_ptr<Mirror> mirror_;
   std::uint64_t commits_ = 0;
@@ -58,7 +58,7 @@ class EtcdJournal final : public Journal {
 
 }  // namespace
 
-Result<std::unique_ptr<Journal>> begin_term(std::unique_ptr<Etcd> etcd, Cipher cipher,
+Result<std::unique_ptr<Journal>> begin_term(std::unique_ptr<Etcd> etcd, seal::SecretBox cipher,
                                             const std::string& previous, const Roster& roster,
                                             std::shared_ptr<Mirror> mirror) {
   HYPS_TRY(const std::string found,

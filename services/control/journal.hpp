@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "services/control/cipher.hpp"
+#include "common/cluster/security/secret_box.hpp"
 #include "services/control/etcd.hpp"
 #include "services/control/mirror.hpp"
 #include "services/control/roster.hpp"
@@ -23,7 +23,7 @@ class Journal {
 // Starts the term of `roster`, if the stored roster is still `previous`. This fences out all
 // earlier journals. Loading starts from what the mirror has, and empties it.
 Result<std::unique_ptr<Journal>> begin_term(
-    std::unique_ptr<Etcd> etcd, Cipher cipher, const std::string& previous, const Roster& roster,
-    std::shared_ptr<Mirror> mirror = std::make_shared<Mirror>());
+    std::unique_ptr<Etcd> etcd, seal::SecretBox cipher, const std::string& previous,
+    const Roster& roster, std::shared_ptr<Mirror> mirror = std::make_shared<Mirror>());
 
 }  // namespace hyps::control

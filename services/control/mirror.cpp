@@ -7,7 +7,7 @@
 
 namespace hyps::control {
 
-Status Mirror::apply(const Etcd::Entry& entry, const Cipher& cipher) {
+Status Mirror::apply(const Etcd::Entry& entry, const seal::SecretBox& cipher) {
   if (!entry.key.starts_with(kRecordPrefix)) return {};
   ++entries_read_;
   if (!entry.value) {
@@ -21,7 +21,7 @@ Status Mirror::apply(const Etcd::Entry& entry, const Cipher& cipher) {
   return {};
 }
 
-Status Mirror::read_page(Etcd& etcd, const Cipher& cipher) {
+Status Mirror::read_page(Etcd& etcd, const seal::SecretBox& cipher) {
   constexpr int kPageEntries = 500;
   const std::string begin = last_copied_.empty() ? kRecordPrefix : last_copied_ + '\0';
   HYPS_TRY(const Etcd::Page page, etcd.read({begin, kRecordsEnd}, kPageEntries));
@@ -35,7 +35,7 @@ Status Mirror::read_page(Etcd& etcd, const Cipher& cipher) {
 }
 
 // Every commit changes the head, so its revision is that of the ledger's last change.
-Status Mirror::read_changes(Etcd& etcd, const Cipher& cipher) {
+Status Mirror::read_changes(Etcd& etcd, const seal::SecretBox& cipher) {
   HYPS_TRY(const Etcd::Page head, etcd.read({kHeadKey}, 1));
   const std::int64_t last = head.entries.empty() ? 0 : head.entries.front().revision;
   // This repeats one revision, because etcd 3.4 omits the deletions of the one that it has
@@ -48,7 +48,7 @@ Status Mirror::read_changes(Etcd& etcd, const Cipher& cipher) {
   return {};
 }
 
-Result<bool> Mirror::step(Etcd& etcd, const Cipher& cipher) {
+Result<bool> Mirror::step(Etcd& etcd, const seal::SecretBox& cipher) {
   const bool was_copied = is_copied_;
   const Status status = was_copied ? read_changes(etcd, cipher) : read_page(etcd, cipher);
   if (status) return was_copied;
@@ -57,7 +57,7 @@ Result<bool> Mirror::step(Etcd& etcd, const Cipher& cipher) {
   return false;
 }
 
-Status Mirror::catch_up(Etcd& etcd, const Cipher& cipher) {
+Status Mirror::catch_up(Etcd& etcd, const seal::SecretBox& cipher) {
   while (!is_copied_) HYPS_CHECK(read_page(etcd, cipher));
   HYPS_CHECK(read_changes(etcd, cipher));
   HYPS_TRY(const Etcd::Page all, etcd.read({kRecordPrefix, kRecordsEnd}, 0));
@@ -74,7 +74,7 @@ std::map<std::string, std::string> Mirror::texts_below(const std::string& prefix
   return texts;
 }
 
-Result<Records> Mirror::take(Etcd& etcd, const Cipher& cipher) {
+Result<Records> Mirror::take(Etcd& etcd, const seal::SecretBox& cipher) {
   entries_read_ = 0;
   if (const Status status = catch_up(etcd, cipher); !status) {
     runtime::log_warn("ledger.not_mirrored", {{"why", status.error().message}});

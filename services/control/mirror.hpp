@@ -2,7 +2,7 @@
 // (README.md, "Mirror"). One thread at a time may use it.
 #pragma once
 
-#include "services/control/cipher.hpp"
+#include "common/cluster/security/secret_box.hpp"
 #include "services/control/etcd.hpp"
 #include "services/control/records.hpp"
 
@@ -12,17 +12,17 @@ class Mirror {
  public:
   // Reads the next page of the first copy, or else the changes since the last step. Returns whether
   // the mirror has caught up with this etcd member.
-  Result<bool> step(Etcd& etcd, const Cipher& cipher);
+  Result<bool> step(Etcd& etcd, const seal::SecretBox& cipher);
   // Catches up, and moves the records out. REQUIRES: nothing is committed meanwhile.
-  Result<Records> take(Etcd& etcd, const Cipher& cipher);
+  Result<Records> take(Etcd& etcd, const seal::SecretBox& cipher);
   // The small records below a prefix, without that prefix in their keys.
   [[nodiscard]] std::map<std::string, std::string> texts_below(const std::string& prefix) const;
 
  private:
-  Status read_page(Etcd& etcd, const Cipher& cipher);
-  Status read_changes(Etcd& etcd, const Cipher& cipher);
-  Status catch_up(Etcd& etcd, const Cipher& cipher);
-  Status apply(const Etcd::Entry& entry, const Cipher& cipher);
+  Status read_page(Etcd& etcd, const seal::SecretBox& cipher);
+  Status read_changes(Etcd& etcd, const seal::SecretBox& cipher);
+  Status catch_up(Etcd& etcd, const seal::SecretBox& cipher);
+  Status apply(const Etcd::Entry& entry, const seal::SecretBox& cipher);
 
   Records records_;
   std::map<std::string, std::string> keys_;  // By etcd's key, which is all that a deletion names.

@@ -206,7 +206,7 @@ void Node::update_mirror() {
   constexpr Milliseconds kPeriod{3000};
   constexpr Milliseconds kRetryDelay{10'000};
   for (const Milliseconds end = now() + kMaxDuration; now() >= mirror_due_ && now() < end;) {
-    const auto is_current = mirror_->step(etcd_, Cipher(membership_.ledger_secret));
+    const auto is_current = mirror_->step(etcd_, seal::SecretBox(membership_.ledger_secret));
     if (!is_current.ok()) {
       runtime::log_warn("ledger.not_mirrored", {{"why", is_current.error().message}});
       mirror_due_ = now() + kRetryDelay;

@@ -28,8 +28,9 @@ Result<std::unique_ptr<Term>> Term::begin(const Context& context) {
   if (roster.is_dissolved && roster.leader != name) return invalid("this node is retired");
   roster.leader = name;
   ++roster.term;
-  HYPS_TRY(auto journal, begin_term(std::move(etcd), Cipher(context.membership.ledger_secret),
-                                    previous, roster, context.mirror));
+  HYPS_TRY(auto journal,
+           begin_term(std::move(etcd), seal::SecretBox(context.membership.ledger_secret), previous,
+                      roster, context.mirror));
   HYPS_TRY(auto store,
            ReplicatedStore::open({context.local, context.options.placement_of,
                                   context.options.open_backup, std::move(journal), roster.term,

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -72,6 +73,19 @@ struct RecordRead {  // the answer to ReadRecord
   std::uint64_t token = 0;
   Result<Blob> value;
 };
+struct ScannedRecords {
+  std::vector<std::pair<std::string, Result<Blob>>> records = {};
+  bool is_complete = false;  // No further record has the prefix.
+};
+struct RecordsScanned {  // The reply to ScanRecords, in a later round.
+  Result<ScannedRecords> page;
+};
+// An image from the queue of a broker's plugin. It may come again, with the same two numbers.
+struct QueuedInput {
+  std::int64_t stream = 0;
+  std::int64_t serial = 0;
+  std::optional<UserInput> input = {};  // It is empty if the image cannot be read.
+};
 struct InputNotSent {  // SendCheckpoint could not be done
   WorkerId worker;
   protocol::TaskKey task;
@@ -131,12 +145,13 @@ struct Tick {
   bool has_backlog = false;  // Messages are waiting for the hub's thread.
 };
 
-struct Event : std::variant<BusConnected, BusDisconnected, FromPeer, Beat, TensorComing,
-                            TensorArrived, InputSent, TensorLost, RelayEnded, UserInput, UserQuery,
-                            ForeignMessage, PeerStatus, Persisted, Synced, RecordRead, InputNotSent,
-                            PartsRead, PartNotSent, AnswerNotSent, AnswerSent, BackupWritten,
-                            PictureShrunk, FrameDropped, DiskFree, SpaceReclaimed, ControlChanged,
-                            SessionChanged, BrokerReported, OtherProtocol, Tick> {
+struct Event
+    : std::variant<BusConnected, BusDisconnected, FromPeer, Beat, TensorComing, TensorArrived,
+                   InputSent, TensorLost, RelayEnded, UserInput, UserQuery, ForeignMessage,
+                   PeerStatus, Persisted, Synced, RecordRead, InputNotSent, PartsRead, PartNotSent,
+                   AnswerNotSent, AnswerSent, BackupWritten, PictureShrunk, FrameDropped, DiskFree,
+                   SpaceReclaimed, ControlChanged, SessionChanged, BrokerReported, OtherProtocol,
+                   QueuedInput, RecordsScanned, Tick> {
   HYPS_DECLARE_VARIANT(Event)
 };
 
@@ -217,6 +232,13 @@ struct ReadRecord {
   std::string key;
   bool in_background = false;  // The reply may come in a later round. One at a time.
 };
+// Reads the records that follow a key, while the hub goes on. One scan runs at a time.
+struct ScanRecords {
+  std::string prefix;
+  std::string after;
+  std::size_t max_records = 0;
+  std::size_t max_bytes = 0;  // The last record may exceed it.
+};
 // Copies the store into the folder of this name while the hub goes on; one at a time.
 struct WriteBackup {
   std::string name;  // leads to no place but below the backup folder
@@ -230,9 +252,10 @@ struct ShrinkPicture {
 struct ReclaimSpace {};
 using Log = runtime::LogLine;
 
-struct Effect : std::variant<Send, SendCheckpoint, StartRelay, StopRelay, SendValue,
-                             SendStoredValue, StopValues, SendPart, Publish, Persist, Sync,
-                             ReadRecord, WriteBackup, ShrinkPicture, ReclaimSpace, Log> {
+struct Effect
+    : std::variant<Send, SendCheckpoint, StartRelay, StopRelay, SendValue, SendStoredValue,
+                   StopValues, SendPart, Publish, Persist, Sync, ReadRecord, ScanRecords,
+                   WriteBackup, ShrinkPicture, ReclaimSpace, Log> {
   HYPS_DECLARE_VARIANT(Effect)
 };
 

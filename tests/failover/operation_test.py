@@ -167,6 +167,24 @@ class Operation(unittest.TestCase):
             self.assertIn(" star ", site.hyps("infer", STAR,
                                               broker=f"{others[1].address}:1883").stdout)
 
+    def test_every_node_gives_the_events_and_home_assistants_topics(self):
+        with Site(("hub", "manager", "worker", "gateway")) as site:
+            site.heal()
+            site.deploy()
+            topics = "hyps/camera/door/events", "hyps/shapes/events", "homeassistant/device/+/state"
+            listeners = [subprocess.Popen(["mosquitto_sub", "-h", machine.address, "-t", topic,
+                                           "-C", "1", "-W", "60"], stdout=subprocess.DEVNULL)
+                         for machine in site.machines for topic in topics]
+            self.add_camera(site)
+            site.hyps("infer", "--model", "shapes", STAR)
+            self.assertEqual([one.wait() for one in listeners], [0] * 9)
+            for machine in site.machines:
+                for topic, text in (("homeassistant/device/+/config", "hyps/hub/hub/status"),
+                                    ("hyps/hub/hub/status", "online")):
+                    self.assertIn(text, subprocess.check_output(
+                        ["mosquitto_sub", "-h", machine.address, "-t", topic, "-C", "1", "-W", "9"],
+                        text=True))
+
     def test_a_password_reaches_every_control_node_and_follows_the_leader(self):
         with Site(("hub", "manager", "worker")) as site:
             site.close_to_strangers()

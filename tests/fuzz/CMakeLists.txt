@@ -21,6 +21,7 @@ endfunction()
 
 hyps_fuzz_target(message hyps_messaging)
 hyps_fuzz_target(access hyps_messaging hyps_security)
+hyps_fuzz_target(spool hyps_broker)
 hyps_fuzz_target(stream hyps_messaging hyps_compression)
 hyps_fuzz_target(plan hyps_render)
 hyps_fuzz_target(spec hyps_protocol)

@@ -311,6 +311,10 @@ void write_all(const fs::path& root) {
   joins.add(R"({"zone":"open","files":{"pi/pi.crt":"text"}})");
   joins.add(std::string(32, 'a') + "." + std::string(32, '0'));
   Corpus(root, "websocket").add("\x82\x82maskxy\x89\x81maskx\x88\x80mask");
+  Corpus spools(root, "spool");
+  spools.add(R"({"topic":"hyps/a/input","correlation":"00","properties":[["name","n"]]})"
+             "\nimage");
+
   Corpus topics(root, "access");
   for (const char* text : {"hyps/cars/input/door", "hyps/w/w1/out", "hyps/c/op/1/reply",
                            "hyps/hub/hub/status", "1\n{\"users\":{}}\n"})

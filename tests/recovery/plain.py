@@ -80,12 +80,16 @@ class Publisher:
         self.client.connect(*address, keepalive)
         self.client.loop_start()
 
-    def send(self, topic="hyps/shapes/input", padding=b"", image=None):
+    def send(self, topic="hyps/shapes/input", padding=b"", image=None, qos=1):
         usual, label = IMAGES[len(self.digests) % len(IMAGES)]
         payload = (image or usual) + padding + uuid.uuid4().bytes
         self.digests.append(hashlib.sha256(payload).hexdigest())
         self.labels[self.digests[-1]] = None if image else label
-        self.client.publish(topic, payload, 1)
+        self.client.publish(topic, payload, qos)
+
+    def flush(self):
+        """Waits until the broker has read everything, even with QoS 0."""
+        self.client.publish("flush", b"", 1).wait_for_publish()
 
     def stream(self, rate, goes_on, **how):
         start, first = time.monotonic(), len(self.digests)

@@ -1,5 +1,4 @@
 """Images that a plain client publishes once get a result, whenever the hub dies."""
-import json
 import os
 import random
 import re
@@ -111,25 +110,12 @@ class Open(Case):
 
 
 class Secured(Case):
-    def test_an_upgrade_of_the_certificates_adds_the_session(self):
+    def test_images_wait_for_a_hub_that_has_only_one_certificate(self):
         site = self.enterContext(SecuredInstallation())
-        identities = site.certs / "identities.json"
-        old = json.loads(identities.read_text())
-        old["identities"]["hub"]["connections"].remove("inputs")
-        identities.write_text(json.dumps(old))
         (site.certs / "hub/hub-inputs.crt").unlink()
-        key = (site.certs / "hub/hub.key").read_bytes()
         start(site).hyps("deploy", SHAPES)
-        self.assertIn("hyps certs upgrade", site.hyps("get", "status"))
         self.expect_done(site, 0)
-
-        site.hyps("certs", "upgrade", "--folder", site.certs)
-        self.assertEqual((site.certs / "hub/hub.key").read_bytes(), key)
-        site.restart("hub")
-        eventually(lambda: "hyps certs upgrade" not in site.hyps("get", "status"))
-        self.expect_done(site, 1)
-
-        for restarts_broker, done in (True, 7), (False, 13):
+        for restarts_broker, done in (True, 6), (False, 12):
             site.kill("hub")
             if restarts_broker:
                 site.kill("broker")
@@ -137,7 +123,6 @@ class Secured(Case):
             publish_stars(site, 5)
             site.restart("hub")
             self.expect_done(site, done)
-        self.assertNotIn("hyps certs upgrade", site.hyps("get", "status"))
 
     def test_only_the_option_admits_tls_1_2_and_only_for_users(self):
         def connects(site, port, name, version=ssl.TLSVersion.TLSv1_2):

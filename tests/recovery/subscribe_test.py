@@ -69,7 +69,7 @@ class Sessions(Case):
             one.close()
         missed = self.compute(250)
         self.expect(present, missed)
-        time.sleep(4)  # The broker counts its messages every second.
+        time.sleep(3)  # The broker reports its acknowledgements every second.
         self.site.kill("hub")
         self.site.kill("broker")
         start_broker(self.site)
@@ -250,8 +250,10 @@ class Rights(Case):
 
 
 class Images(Case):
-    def test_what_does_not_fit_the_queue_is_refused_by_name(self):
-        site = self.start(broker="max_queued_bytes 23000000\n")
+    def test_what_fits_neither_the_queue_nor_a_disk_is_refused_by_name(self):
+        site = self.enterContext(Installation())
+        site.environment["HYPS_SESSIONS_FOLDER"] = "/proc/none"
+        self.start(site, broker="max_queued_bytes 23000000\n")
         subscriber = self.subscribe()
         site.processes["hub"].send_signal(signal.SIGSTOP)
         publisher = self.publish(15, padding=bytes(3_000_000))

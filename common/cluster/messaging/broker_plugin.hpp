@@ -5,6 +5,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -13,18 +14,14 @@ namespace hyps::bus::plugin {
 
 inline constexpr const char* kReportTopic = "hyps/hub/broker";  // A retained Report.
 inline constexpr const char* kResumeTopic = "hyps/hub/resume";  // A Resume.
-inline constexpr const char* kTakenTopic = "hyps/hub/taken";    // The last synced input's serial.
 inline constexpr const char* kMarkProperty = "hyps-result";
-inline constexpr const char* kSerialProperty = "hyps-input";
-// It follows the serial number of an image that the hub gets only through its session.
-inline constexpr std::string_view kOnlyCopy = " only";
 inline constexpr const char* kDroppedTopic = "$SYS/broker/publish/messages/dropped";
 
 // A subscriber that stays away for longer may be forgotten.
 inline constexpr std::int64_t kSessionDays = 7;
-inline constexpr std::size_t kMaxSessions = 100;
+inline constexpr std::size_t kMaxSessionsPerUser = 1000;
 
-// The number of a result in the hub's outbox.
+// The number of a result in the hub's outbox. The numbers rise, but leave gaps.
 using Position = std::int64_t;
 inline constexpr Position kUnknown = -1;
 
@@ -57,39 +54,41 @@ struct Session {
   bool is_new = false;  // Its client asked for a clean start, and is owed nothing.
   // Its client started clean, and MQTT 5 does not show a plugin whether the session expires.
   bool may_be_transient = false;
+  bool gets_results = true;  // The hub hears only of such sessions.
 
   bool operator==(const Session&) const = default;
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Session, id, user, filters, seen_day, acknowledged,
-                                                is_new, may_be_transient)
+                                                is_new, may_be_transient, gets_results)
 
 struct Report {
   std::int64_t run = 0;
-  Position latest = 0;              // The latest result that the broker has heard of.
-  Position wants_after = kUnknown;  // A session is ready for the results after this one.
+  Position latest = 0;                  // The latest result that the broker has heard of.
+  std::set<Position> wants_after = {};  // Sessions are ready for the results after these.
   std::vector<Session> sessions = {};
-  std::vector<std::string> ended = {};  // The IDs of sessions that their clients have given up.
-  bool keeps_sessions = false;          // The broker has a lasting folder.
+  std::vector<std::string> ended = {};      // The IDs of sessions that their clients have given up.
+  std::vector<std::string> displaced = {};  // The IDs of sessions that exceeded their user's limit.
+  bool keeps_sessions = false;              // The broker has a lasting folder.
   std::string access = {};  // Whom the gate admits, as in the hub's status. Empty without a gate.
-  // What a session's queue holds.
-  std::int64_t max_bytes = 0;
-  std::int64_t max_messages = 0;
+  std::int64_t max_packet_bytes = INT64_MAX;
+  std::string spool_problem = {};  // Why waiting images cannot be kept on the disk.
   // Since the broker started.
   std::int64_t images_refused = 0;
   std::int64_t messages_dropped = 0;
   bool operator==(const Report&) const = default;
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Report, run, latest, wants_after, sessions, ended,
-                                                keeps_sessions, access, max_bytes, max_messages,
-                                                images_refused, messages_dropped)
+                                                displaced, keeps_sessions, access, max_packet_bytes,
+                                                spool_problem, images_refused, messages_dropped)
 
 // The hub's reply to a report.
 struct Resume {
   std::int64_t run = 0;
   Position latest = 0;
   std::map<std::string, Position> acknowledged = {};  // By the session's ID.
+  std::vector<std::string> forgotten = {};            // The report's ended and displaced sessions.
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Resume, run, latest, acknowledged)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Resume, run, latest, acknowledged, forgotten)
 
 inline std::string encode(const nlohmann::json& message) {
   return message.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);

@@ -101,6 +101,12 @@ class BufferedStore final : public Store {
     return disk_->scan_keys(prefix, found);
   }
 
+  Status scan_keys_after(std::string_view prefix, std::string_view after,
+                         const std::function<bool(std::string_view)>& found) const override {
+    HYPS_CHECK(drain());
+    return disk_->scan_keys_after(prefix, after, found);
+  }
+
   Status backup(const std::filesystem::path& folder) const override {
     HYPS_CHECK(drain());
     return disk_->backup(folder);

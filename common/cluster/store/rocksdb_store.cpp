@@ -268,6 +268,16 @@ class RocksStore final : public Store {
         false);
   }
 
+  Status scan_keys_after(std::string_view prefix, std::string_view after,
+                         const std::function<bool(std::string_view)>& found) const override {
+    return each_entry(
+        prefix,
+        [&](std::string_view key, Database&, const rocksdb::Iterator&) {
+          return key == after || found(key);
+        },
+        false, after);
+  }
+
   // Files that never change are linked, not copied, on the same file system.
   Status backup(const std::filesystem::path& folder) const override {
     HYPS_CHECK(clear_backup_folder(folder));
@@ -442,7 +452,7 @@ class RocksStore final : public Store {
   Status each_entry(
       std::string_view prefix,
       const std::function<bool(std::string_view, Database&, const rocksdb::Iterator&)>& visit,
-      bool verified = true) const {
+      bool verified = true, std::string_view first = {}) const {
     const std::string begin = entry(kKeyEntry, prefix);
     const std::string end = end_of_prefix(begin);
     const rocksdb::Slice upper_bound(end);
@@ -453,7 +463,8 @@ class RocksStore final : public Store {
     const auto db = current();
     if (!db) return as_status(closed(), fmt::format("cannot scan '{}' in the store", prefix));
     const std::unique_ptr<rocksdb::Iterator> iterator(db->rocks->NewIterator(options));
-    for (iterator->Seek(begin); iterator->Valid(); iterator->Next()) {
+    for (iterator->Seek(std::max(begin, entry(kKeyEntry, first))); iterator->Valid();
+         iterator->Next()) {
       if (!visit(iterator->key().ToStringView().substr(1), *db, *iterator)) break;
     }
     return as_status(iterator->status(), fmt::format("cannot scan '{}' in the store", prefix));

@@ -63,6 +63,11 @@ class Store {
   // Keys only, which leaves large values on disk.
   virtual Status scan_keys(std::string_view prefix,
                            const std::function<bool(std::string_view)>& found) const = 0;
+  // The same for the keys that follow `after`. A store with many keys does not visit the others.
+  virtual Status scan_keys_after(std::string_view prefix, std::string_view after,
+                                 const std::function<bool(std::string_view)>& found) const {
+    return scan_keys(prefix, [&](std::string_view key) { return key <= after || found(key); });
+  }
   // Writes a store of all that is in this one into `folder`, for open_rocksdb; writes that happen
   // meanwhile go on, and are in it or not. Errors: invalid (there is something at `folder`); io.
   virtual Status backup(const std::filesystem::path& folder) const = 0;

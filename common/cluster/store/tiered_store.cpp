@@ -98,6 +98,12 @@ class TieredStore final : public Store {
                             [&](std::string_view key) { return is_hidden(key) || found(key); });
   }
 
+  Status scan_keys_after(std::string_view prefix, std::string_view after,
+                         const std::function<bool(std::string_view)>& found) const override {
+    return main_->scan_keys_after(
+        prefix, after, [&](std::string_view key) { return is_hidden(key) || found(key); });
+  }
+
   Status backup(const fs::path& folder) const override {
     HYPS_CHECK(clear_backup_folder(folder));
     const fs::path partial = folder.string() + ".tmp";

@@ -52,8 +52,9 @@ class MqttSession final : public Session {
     ::close(wakeup_);
   }
 
-  void subscribe(const std::string& filter) override { request(filter, true); }
-  void unsubscribe(const std::string& filter) override { request(filter, false); }
+  void subscribe(const std::string& filter) override { request(filter, Request::subscribe); }
+  void unsubscribe(const std::string& filter) override { request(filter, Request::unsubscribe); }
+  void watch(const std::string& filter) override { request(filter, Request::watch); }
   void acknowledge() override {
     const std::lock_guard lock(mutex_);
     is_acknowledged_ = true;
@@ -74,9 +75,11 @@ class MqttSession final : public Session {
   static constexpr std::size_t kMaxBatch = 256;
   static constexpr std::size_t kMaxBatchBytes = 4U << 20U;
 
-  void request(const std::string& filter, bool is_wanted) {
+  enum class Request : std::uint8_t { subscribe, unsubscribe, watch };
+
+  void request(const std::string& filter, Request what) {
     const std::lock_guard lock(mutex_);
-    if (is_connected_) requests_.emplace_back(filter, is_wanted);
+    if (is_connected_) requests_.emplace_back(filter, what);
     ::eventfd_write(wakeup_, 1);
   }
 
@@ -121,11 +124,17 @@ class MqttSession final : public Session {
 
   bool write(mosquitto* client) {
     const std::lock_guard lock(mutex_);
-    for (const auto& [filter, is_wanted] : std::exchange(requests_, {})) {
+    for (const auto& [filter, what] : std::exchange(requests_, {})) {
       const int flags =
           is_live(filter) ? MQTT_SUB_OPT_RETAIN_AS_PUBLISHED | MQTT_SUB_OPT_SEND_RETAIN_NEVER : 0;
-      is_wanted ? mosquitto_subscribe_v5(client, nullptr, filter.c_str(), 1, flags, nullptr)
-                : mosquitto_unsubscribe(client, nullptr, filter.c_str());
+      if (what == Request::subscribe) {
+        mosquitto_subscribe_v5(client, nullptr, filter.c_str(), 1, flags, nullptr);
+      } else if (what == Request::watch) {
+        mosquitto_subscribe_v5(client, nullptr, filter.c_str(), 0, MQTT_SUB_OPT_RETAIN_AS_PUBLISHED,
+                               nullptr);
+      } else {
+        mosquitto_unsubscribe(client, nullptr, filter.c_str());
+      }
     }
     for (const Message& message : std::exchange(outgoing_, {})) publish_with(client, message);
     outgoing_bytes_ = 0;
@@ -180,7 +189,7 @@ class MqttSession final : public Session {
   std::condition_variable_any acknowledged_;
   bool is_acknowledged_ = false;
   bool is_connected_ = false;
-  std::vector<std::pair<std::string, bool>> requests_;  // Filters, and whether each is wanted.
+  std::vector<std::pair<std::string, Request>> requests_;
   std::vector<Message> outgoing_;
   std::size_t outgoing_bytes_ = 0;
   std::jthread thread_;

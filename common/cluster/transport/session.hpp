@@ -22,6 +22,9 @@ class Session {
   // within it.
   virtual void subscribe(const std::string& filter) = 0;
   virtual void unsubscribe(const std::string& filter) = 0;
+  // Subscribes with QoS 0. Message::retained then also marks what was just published with that
+  // flag.
+  virtual void watch(const std::string& filter) = 0;
   virtual void acknowledge() = 0;
   // Sends the message once, if the session is connected. It waits behind an unacknowledged batch.
   virtual void publish(Message message) = 0;

@@ -13,13 +13,14 @@
 #include <mosquitto_plugin.h>
 #pragma GCC visibility pop
 
+#include "common/base/random.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/security/certs.hpp"
 #include "common/cluster/transport/mosquitto_properties.hpp"
 #include "services/broker/gate.hpp"
+#include "services/broker/plugin/released.hpp"
 #include "services/broker/plugin_file.hpp"
 #include "services/broker/router.hpp"
-#include "services/broker/session_file.hpp"
 
 namespace hyps::broker {
 namespace {
@@ -32,7 +33,10 @@ struct Plugin {
   mosquitto_plugin_id_t* id;
   Options options;
   SessionFile file{options.session_file};
-  Router router{options, file.sessions()};
+  Spool spool{options.spool_file};
+  // The random part tells this process's tickets from those of every other broker.
+  Router router{options, file.saved(), spool.last(),
+                spool.last().stream + 1 + static_cast<std::int64_t>(random_number() >> 20U)};
   std::optional<Gate> gate = {};
   std::vector<std::string> expelled = {};  // Client IDs.
   Milliseconds next_policy_check{0};
@@ -40,11 +44,12 @@ struct Plugin {
   bool needs_default = false;  // See allow().
   bool can_write = true;
   bool can_read_policy = true;
-  std::optional<std::vector<bus::plugin::Session>> unsaved = {};
-  std::future<bool> writing = {};  // It owns `file` until it is ready.
+  std::optional<Saved> unsaved = {};
+  std::future<bool> writing = {};         // It owns `file` until it is ready.
+  std::future<SpoolState> spooling = {};  // Likewise, it owns `spool`.
 
   // Mosquitto has started without the sessions that the router needs.
-  [[nodiscard]] bool is_only_gate() const { return options.input_session.empty(); }
+  [[nodiscard]] bool is_only_gate() const { return !options.has_sessions; }
 };
 
 std::string_view text_or_empty(const char* text) { return text == nullptr ? "" : text; }
@@ -113,8 +118,13 @@ int check_access(Plugin& plugin, mosquitto_evt_acl_check& check) {
   const Client client = client_of(check.client);
   if (plugin.gate && check.access == MOSQ_ACL_WRITE)
     return check_write(*plugin.gate, client, check.topic);
-  if (check.access == MOSQ_ACL_SUBSCRIBE)
-    plugin.router.on_subscribe(client, check.topic, check.qos);
+  if (check.access == MOSQ_ACL_SUBSCRIBE && !plugin.is_only_gate() &&
+      !plugin.router.on_subscribe(client, check.topic, check.qos)) {
+    mosquitto_log_printf(MOSQ_LOG_WARNING,
+                         "hyps: a persistent subscription to results was refused, because it is "
+                         "shared or exceeds the limits in docs/promises.md");
+    return MOSQ_ERR_ACL_DENIED;
+  }
   if (check.access == MOSQ_ACL_UNSUBSCRIBE) plugin.router.on_unsubscribe(client, check.topic);
   const std::string_view payload(static_cast<const char*>(check.payload), check.payloadlen);
   if (check.access != MOSQ_ACL_READ) return plugin.no_objection;
@@ -123,13 +133,15 @@ int check_access(Plugin& plugin, mosquitto_evt_acl_check& check) {
     plugin.router.on_forbidden(client, check.topic, payload);
     return MOSQ_ERR_ACL_DENIED;
   }
-  return plugin.router.may_read(client, check.topic, payload) ? plugin.no_objection
-                                                              : MOSQ_ERR_ACL_DENIED;
+  return plugin.is_only_gate() || plugin.router.may_read(client, check.topic, payload)
+             ? plugin.no_objection
+             : MOSQ_ERR_ACL_DENIED;
 }
 
 int take_message(Plugin& plugin, mosquitto_evt_message& in) {
   const std::span payload(static_cast<const std::byte*>(in.payload), in.payloadlen);
-  bus::Message message{.topic = in.topic, .payload = {{}, payload}, .is_expendable = in.qos == 0};
+  bus::Message message{
+      .topic = in.topic, .payload = {{}, payload}, .published_retained = in.retain};
   if (Router::needs_properties(message.topic)) bus::read_properties(in.properties, message);
   const auto add = [&](const std::string& key, const std::string& value) {
     return mosquitto_property_add_string_pair(&in.properties, MQTT_PROP_USER_PROPERTY, key.c_str(),
@@ -138,30 +150,53 @@ int take_message(Plugin& plugin, mosquitto_evt_message& in) {
   const Client sender = client_of(in.client);
   if (const auto stamp = plugin.gate ? plugin.gate->stamp(sender.user, message) : std::nullopt) {
     if (const int code = add(stamp->first, stamp->second); code != MOSQ_ERR_SUCCESS) return code;
+    message.properties.push_back(*stamp);
   }
   if (plugin.is_only_gate()) return MOSQ_ERR_SUCCESS;
-  const std::string serial = plugin.router.on_message(sender, message);
-  return serial.empty() ? MOSQ_ERR_SUCCESS : add(bus::plugin::kSerialProperty, serial);
+  const Router::Routing routing = plugin.router.on_message(sender, message, in.qos);
+  if (routing.number != 0) watch_payload(in.payload, routing.number);
+  return routing.needs_queued_property ? add(bus::plugin::kQueuedProperty, "1") : MOSQ_ERR_SUCCESS;
+}
+
+void confirm_results(Plugin& plugin) {
+  for (const std::int64_t routing : take_released()) plugin.router.on_released(routing);
 }
 
 int disconnect(Plugin& plugin, mosquitto_evt_disconnect& event) {
   const Client client = client_of(event.client);
   if (plugin.gate) plugin.gate->leave(client);
+  confirm_results(plugin);
   plugin.router.on_disconnect(client);
   return MOSQ_ERR_SUCCESS;
 }
 
-// A slow card must not stop the broker, so another thread writes.
+// A slow card must not stop the broker, so other threads write the two files.
+template <typename T>
+bool is_busy(const std::future<T>& work) {
+  return work.valid() && work.wait_for(Milliseconds(0)) != std::future_status::ready;
+}
+
 void save_sessions(Plugin& plugin) {
-  if (plugin.writing.valid()) {
-    if (plugin.writing.wait_for(Milliseconds(0)) != std::future_status::ready) return;
-    plugin.can_write = plugin.writing.get();
-  }
-  auto sessions = std::exchange(plugin.unsaved, std::nullopt);
-  if (!sessions || plugin.options.session_file < 0) return;
-  if (*sessions == plugin.file.sessions() && plugin.can_write) return;
+  if (plugin.writing.valid()) plugin.can_write = plugin.writing.get();
+  auto saved = std::exchange(plugin.unsaved, std::nullopt);
+  if (!saved || plugin.options.session_file < 0) return;
+  if (*saved == plugin.file.saved() && plugin.can_write) return;
   plugin.writing =
-      std::async(std::launch::async, &SessionFile::write, &plugin.file, std::move(*sessions));
+      std::async(std::launch::async, &SessionFile::write, &plugin.file, std::move(*saved));
+}
+
+void spool_images(Plugin& plugin, bool is_stopping) {
+  InputQueue& inputs = plugin.router.inputs();
+  if (plugin.spooling.valid()) inputs.on_spooled(plugin.spooling.get());
+  if (auto work = inputs.spool_work(is_stopping))
+    plugin.spooling = std::async(std::launch::async, &Spool::run, &plugin.spool, std::move(*work));
+}
+
+void publish(const char* client, const bus::Message& message) {
+  mosquitto_broker_publish_copy(client, message.topic.c_str(),
+                                static_cast<int>(message.payload.size()), message.payload.data(),
+                                message.is_expendable ? 0 : 1, message.retained,
+                                bus::make_properties(message));
 }
 
 void enforce_policy(Plugin& plugin, Gate& gate, Milliseconds now) {
@@ -183,16 +218,14 @@ int tick(Plugin& plugin, mosquitto_evt_tick& /*event*/) {
   if (plugin.gate) enforce_policy(plugin, *plugin.gate, steady);
   if (plugin.is_only_gate()) return MOSQ_ERR_SUCCESS;
   const auto day = std::chrono::floor<std::chrono::days>(std::chrono::seconds(std::time(nullptr)));
+  confirm_results(plugin);
+  if (!is_busy(plugin.spooling)) spool_images(plugin, /*is_stopping=*/false);
   auto effects =
       plugin.router.tick(steady, day.count(), plugin.options.is_file_lasting && plugin.can_write);
-  for (const bus::Message& message : effects.messages) {
-    mosquitto_broker_publish_copy(nullptr, message.topic.c_str(),
-                                  static_cast<int>(message.payload.size()), message.payload.data(),
-                                  message.is_expendable ? 0 : 1, message.retained,
-                                  bus::make_properties(message));
-  }
-  if (effects.sessions) plugin.unsaved = std::move(effects.sessions);
-  save_sessions(plugin);
+  for (const bus::Message& message : effects.messages) publish(nullptr, message);
+  for (const bus::Message& message : effects.deliveries) publish(bus::kInputSession, message);
+  if (effects.saved) plugin.unsaved = std::move(effects.saved);
+  if (!is_busy(plugin.writing)) save_sessions(plugin);
   return MOSQ_ERR_SUCCESS;
 }
 
@@ -208,6 +241,23 @@ bool listen(Plugin& plugin, int event) {
     }
   };
   return mosquitto_callback_register(plugin.id, event, call, nullptr, &plugin) == MOSQ_ERR_SUCCESS;
+}
+
+bool is_preloaded() {
+  void* memory = mosquitto_malloc(1);
+  watch_payload(memory, 0);
+  mosquitto_free(memory);
+  return !take_released().empty();
+}
+
+void stop(Plugin& plugin) {
+  plugin.unsaved = plugin.router.to_save();
+  save_sessions(plugin);
+  spool_images(plugin, /*is_stopping=*/true);
+  if (plugin.writing.valid()) plugin.writing.wait();
+  if (!plugin.spooling.valid()) return;
+  if (const std::string problem = plugin.spooling.get().problem; !problem.empty())
+    mosquitto_log_printf(MOSQ_LOG_ERR, "hyps: waiting images are lost: %s", problem.c_str());
 }
 
 Plugin* start(mosquitto_plugin_id_t* id, const Options& options) {
@@ -255,6 +305,10 @@ int mosquitto_plugin_init(mosquitto_plugin_id_t* identifier, void** userdata,
     }
   }
   if (option_count == 0) return MOSQ_ERR_INVAL;
+  if (settings.has_sessions && !broker::is_preloaded()) {
+    mosquitto_log_printf(MOSQ_LOG_ERR, "hyps: the plugin needs LD_PRELOAD, which was ignored");
+    return MOSQ_ERR_INVAL;
+  }
   settings.access_folder = access_folder;
   *userdata = broker::start(identifier, settings);
   return MOSQ_ERR_SUCCESS;
@@ -263,6 +317,6 @@ int mosquitto_plugin_init(mosquitto_plugin_id_t* identifier, void** userdata,
 // Mosquitto still reports disconnections afterwards, so the plugin's state remains.
 int mosquitto_plugin_cleanup(void* userdata, mosquitto_opt* /*options*/, int /*option_count*/) {
   auto* plugin = static_cast<hyps::broker::Plugin*>(userdata);
-  if (plugin != nullptr && plugin->writing.valid()) plugin->writing.wait();
+  if (plugin != nullptr) hyps::broker::stop(*plugin);
   return MOSQ_ERR_SUCCESS;
 }

@@ -1,6 +1,7 @@
 #include "services/gateway/websockets/launcher.hpp"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <netdb.h>
@@ -211,23 +212,12 @@ Result<std::string> write_to_memory(const std::string& text) {
   return fmt::format("/proc/self/fd/{}", fd);
 }
 
-// The plugin also replaces Mosquitto's clock, which works only if it is loaded first.
-void preload(const std::string& library) {
-  if (library.empty() || library.find_first_of(" :") != std::string::npos) return;
+// The plugin also replaces Mosquitto's clock and free(), which works only if it is loaded first.
+void preload(std::string library) {
+  if (library.find_first_of(" :") != std::string::npos)  // These separate the names in LD_PRELOAD.
+    library = fmt::format("/proc/self/fd/{}", ::open(library.c_str(), O_RDONLY));
   const std::string libraries = library + " " + environment("LD_PRELOAD");
   ::setenv("LD_PRELOAD", libraries.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
-}
-
-// Without its gate, the broker would admit nobody, or anybody.
-Status check_gate(const BrokerSettings& settings, const std::filesystem::path& plugin) {
-  if (plugin.empty())
-    return Error{
-        ErrorKind::not_found,
-        fmt::format("a closed broker needs {}, which is not installed", broker::kPluginFile)};
-  if (std::ranges::count(settings.all_lines(), "per_listener_settings true") > 0)
-    return invalid("per_listener_settings would turn off the broker's access control; remove it");
-  HYPS_CHECK(certs::read_policy(settings.access_folder()));
-  return {};
 }
 
 }  // namespace
@@ -252,19 +242,21 @@ Status launch_broker(const std::filesystem::path& file, const std::filesystem::p
         stderr,
         "The broker admits everybody, so it listens only on 127.0.0.1 (docs/security.md).\n");
   const std::filesystem::path plugin = broker::find_plugin();
-  if (!settings.access_folder().empty()) HYPS_CHECK(check_gate(settings, plugin));
-  HYPS_TRY(const auto ports, take_over_listeners(settings));
+  if (plugin.empty()) {
+    return Error{ErrorKind::not_found,
+                 fmt::format("the broker needs {}, which is not installed", broker::kPluginFile)};
+  }
+  // Without a policy, the gate would admit nobody.
+  if (!settings.access_folder().empty()) HYPS_CHECK(certs::read_policy(settings.access_folder()));
   const std::filesystem::path lasting = environment("HYPS_SESSIONS_FOLDER");
-  const std::string session = session_settings(
-      settings.all_lines(), plugin, lasting.empty() ? folder : lasting, settings.access_folder());
+  HYPS_TRY(const std::string session,
+           session_settings(settings.all_lines(), plugin, lasting.empty() ? folder : lasting,
+                            settings.access_folder()));
+  HYPS_TRY(const auto ports, take_over_listeners(settings));
   preload(plugin);
   const std::string changed = settings.with_inner_ports(ports) + session;
-  if (ports.empty() && session.empty() && !is_confined) {
-    copy = file;
-  } else if (!write_private_file(copy, changed) ||
-             !write_private_file(folder / "added.conf", session) ||
-             !write_private_file(folder / "inner-ports",
-                                 fmt::format("{}", fmt::join(ports, " ")))) {
+  if (!write_private_file(copy, changed) || !write_private_file(folder / "added.conf", session) ||
+      !write_private_file(folder / "inner-ports", fmt::format("{}", fmt::join(ports, " ")))) {
     // The disk may be full. A reload then finds no changes.
     HYPS_TRY(copy, write_to_memory(changed));
   }

@@ -11,18 +11,18 @@
 #include <algorithm>
 #include <charconv>
 
+#include "common/base/descriptor.hpp"
 #include "common/base/text.hpp"
-#include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/runtime/memory_limit.hpp"
+#include "common/cluster/security/policy.hpp"
 #include "services/broker/options.hpp"
 #include "services/broker/plugin_file.hpp"
 #include "services/broker/session_file.hpp"
+#include "services/broker/subscribers.hpp"
 
 namespace hyps::gateway {
 namespace {
-
-constexpr std::string_view kNoPersistence = "persistence false";
 
 std::string big_endian(std::uint64_t value, unsigned bytes) {
   std::string text;
@@ -42,8 +42,7 @@ std::string client_chunk(const std::string& client, const std::string& user) {
 }
 
 std::string subscription_chunk(const std::string& client, const std::string& filter, int qos) {
-  const char retain_as_published = filter == bus::kAllInputs ? 8 : 0;
-  const std::string qos_and_options{static_cast<char>(qos), retain_as_published, 0, 0};
+  const std::string qos_and_options{static_cast<char>(qos), 0, 0, 0};
   return database_chunk(5, big_endian(0, 4) + big_endian(client.size(), 2) +
                                big_endian(filter.size(), 2) + qos_and_options + client + filter);
 }
@@ -59,21 +58,10 @@ std::string database_with(const std::vector<bus::plugin::Session>& sessions) {
   return bytes;
 }
 
-bus::plugin::Session session_of_hub(const std::vector<std::string>& lines) {
-  bus::plugin::Session hub{bus::kInputSession,
-                           "hub",
-                           {{bus::kAllInputs, 1}, {bus::kHubClaim, 1}, {bus::kHubStatuses, 1}}};
-  if (std::ranges::count(lines, "use_username_as_clientid true") > 0)
-    hub.id = hub.user = bus::user_of_connection("hub", bus::kInputConnection);
-  return hub;
-}
-
 bus::plugin::Session session_for_statistics() {
-  bus::plugin::Session session{broker::kStatisticsClient};
-  for (const char* topic : {broker::kUptimeTopic, broker::kStoredTopic, broker::kStoredBytesTopic,
-                            broker::kRetainedTopic, bus::plugin::kDroppedTopic})
-    session.filters[topic] = 0;
-  return session;
+  return {broker::kStatisticsClient,
+          {},
+          {{broker::kStoredBytesTopic, 0}, {bus::plugin::kDroppedTopic, 0}, {bus::kAllInputs, 0}}};
 }
 
 // The last line counts, and 0 means no limit.
@@ -86,15 +74,29 @@ std::int64_t limit_in(const std::vector<std::string>& lines, const std::string& 
   return usual > 0 ? usual : INT64_MAX;
 }
 
+// The line is `topic PATTERN [DIRECTION [QOS [LOCAL_PREFIX REMOTE_PREFIX]]]`.
+bool bridges_outwards(const std::string& line) {
+  const auto words = split(line, ' ');
+  return line.starts_with("topic ") && (words.size() == 2 || words[2] != "in");
+}
+
 broker::Options plugin_options(const std::vector<std::string>& lines,
                                const std::filesystem::path& folder) {
   constexpr std::int64_t kUsualQueuedMessages = 1000;
   ::mkdir(folder.c_str(), S_IRWXU);
-  const int file = ::open((folder / "sessions").c_str(), O_RDWR | O_CREAT, S_IRUSR | S_IWUSR);
+  const auto open = [&](const char* name) {
+    return ::open((folder / name).c_str(), O_RDWR | O_CREAT, S_IRUSR | S_IWUSR);
+  };
+  const int sessions = open("sessions");
+  const int spool = open("images");
+  // A power cut must not take the new files' names.
+  ::fsync(Descriptor(::open(folder.c_str(), O_RDONLY | O_DIRECTORY)).number());
   struct statfs disk {};
-  return {.input_session = session_of_hub(lines).id,
-          .session_file = file,
-          .is_file_lasting = ::fstatfs(file, &disk) == 0 && disk.f_type != TMPFS_MAGIC,
+  return {.has_sessions = true,
+          .session_file = sessions,
+          .spool_file = spool,
+          .is_file_lasting = ::fstatfs(sessions, &disk) == 0 && disk.f_type != TMPFS_MAGIC,
+          .has_outward_bridge = std::ranges::any_of(lines, bridges_outwards),
           .has_other_plugins = std::ranges::any_of(
               lines,
               [](const std::string& line) {
@@ -103,51 +105,48 @@ broker::Options plugin_options(const std::vector<std::string>& lines,
           .memory_bytes = runtime::memory_limit_bytes(),
           .max_queued_bytes = limit_in(lines, "max_queued_bytes"),
           .max_queued_messages = limit_in(lines, "max_queued_messages", kUsualQueuedMessages),
-          .max_inflight_bytes = limit_in(lines, "max_inflight_bytes")};
+          .max_packet_bytes = limit_in(lines, "max_packet_size"),
+          .received_policy = folder / certs::kReceivedPolicyFile};
 }
 
-// The operator may have a database, or the broker may only pass images on to other clusters.
-bool rules_out_session(const std::string& line) {
-  const auto words = split(line, ' ');
-  return (line.starts_with("persistence") && line != kNoPersistence) ||
-         line.starts_with("autosave_") || line == "per_listener_settings true" ||
-         (line.starts_with("topic ") && line.find("/input") != std::string::npos &&
-          (words.size() == 2 || words[2] == "out"));
+// Returns why the plugin cannot work with this line, or null.
+const char* conflict_in(const std::string& line) {
+  if (line == "per_listener_settings true") return "would leave listeners without hyps's plugin";
+  if (line == "use_username_as_clientid true") return "would allow the hub only one connection";
+  if (line == "persistence true" || line.starts_with("persistence_") ||
+      line.starts_with("autosave_"))
+    return "is not needed, because hyps keeps the sessions and the waiting images itself";
+  return nullptr;
 }
 
 }  // namespace
 
-std::string session_settings(const std::vector<std::string>& lines,
-                             const std::filesystem::path& plugin,
-                             const std::filesystem::path& folder,
-                             const std::string& access_folder) {
-  const bool has_sessions = std::ranges::count(lines, kNoPersistence) > 0 &&
-                            std::ranges::none_of(lines, rules_out_session);
-  std::vector<bus::plugin::Session> sessions;
-  std::string settings;
-  if (!plugin.empty() && (has_sessions || !access_folder.empty())) {
-    broker::Options options = has_sessions ? plugin_options(lines, folder) : broker::Options();
-    options.received_policy = folder / certs::kReceivedPolicyFile;
-    sessions = broker::SessionFile(options.session_file).sessions();
-    sessions.push_back(session_for_statistics());
-    settings = fmt::format("sys_interval 1\nplugin {}\nplugin_opt_options {}\n", plugin.string(),
-                           bus::plugin::encode(options));
-    if (!access_folder.empty())
-      settings += fmt::format("{} {}\n", broker::kAccessSetting, access_folder);
+Result<std::string> session_settings(const std::vector<std::string>& lines,
+                                     const std::filesystem::path& plugin,
+                                     const std::filesystem::path& folder,
+                                     const std::string& access_folder) {
+  for (const std::string& line : lines) {
+    if (const char* why = conflict_in(line))
+      return invalid(fmt::format("the broker's setting `{}` {}; remove it", line, why));
   }
-  if (!has_sessions) return settings;
-  // It comes first, so that no saved session can replace its user.
-  sessions.insert(sessions.begin(), session_of_hub(lines));
+  const broker::Options options = plugin_options(lines, folder);
+  std::vector<bus::plugin::Session> sessions{session_for_statistics()};
+  const broker::SessionFile file(options.session_file);
+  std::ranges::copy_if(file.saved().sessions, std::back_inserter(sessions), broker::is_restorable);
   const std::string database = database_with(sessions);
   // Mosquitto saves by creating a file beside this one, which is impossible.
   const int fd = ::memfd_create("hyps-session", 0);
   if (fd < 0 || ::write(fd, database.data(), database.size()) != std::ssize(database))
-    return settings;
+    return Error{ErrorKind::io, "there is no memory for the broker's sessions"};
   // Mosquitto warns of a file that others can read, but root's must stay readable for its user.
   if (::geteuid() != 0) ::fchmod(fd, S_IRUSR);
   // Mosquitto 2.1 would ignore a database behind a link.
   // NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread.
   ::setenv("MOSQUITTO_UNSAFE_ALLOW_SYMLINKS", "1", 1);
+  std::string settings = fmt::format("sys_interval 1\nplugin {}\nplugin_opt_options {}\n",
+                                     plugin.string(), bus::plugin::encode(options));
+  if (!access_folder.empty())
+    settings += fmt::format("{} {}\n", broker::kAccessSetting, access_folder);
   return fmt::format("{}persistence true\nautosave_interval 0\npersistence_file /proc/self/fd/{}\n",
                      settings, fd);
 }

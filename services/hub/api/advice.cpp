@@ -45,8 +45,9 @@ std::string why_unused(const State& s, const Worker& worker) {
 void add_broker_advice(const BrokerHealth& broker, std::vector<std::string>& advice) {
   if (broker.has_plugin && !broker.keeps_sessions) {
     advice.emplace_back(
-        "The subscribers' sessions are not kept when the broker restarts, because it cannot write "
-        "to a lasting folder. Give its container a volume at /var/lib/hyps/broker, or free some "
+        "Waiting images and the subscribers' sessions are not kept when the broker restarts, "
+        "because it cannot write to a lasting folder. Give its container a volume at "
+        "/var/lib/hyps/broker, or free some "
         "disk space; see docs/upgrade.md.");
   }
   if (broker.messages_dropped > 0) {

@@ -7,6 +7,7 @@
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/incidents.hpp"
 #include "services/hub/api/stills.hpp"
+#include "services/hub/state/allowance.hpp"
 
 namespace hyps::hub {
 
@@ -19,6 +20,8 @@ struct Api {
   CameraEvents events{state, io};
   Incidents incidents{state, io};
   Stills stills{state, io};
+  Allowance queries_by_topic = {};
+  Allowance queries_by_kind = {};
   Milliseconds next_status{0};
   bool status_has_frames = false;
 };

@@ -8,6 +8,7 @@
 #include "services/hub/api/job_answers.hpp"
 #include "services/hub/storage/job_store.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/parked_jobs.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -17,8 +18,12 @@ using Checkpoints = std::vector<reply::Checkpoint>;
 void with_record(const State& s, Io& io, const JobId& id, const Replier& reply,
                  const std::function<void(const JobRecord&)>& then) {
   if (const Job* job = s.jobs.find(id)) return then(job->record());
-  if (!s.finished.contains(id))
-    return reply(Error{ErrorKind::not_found, "no job is called '" + id.text + "'"});
+  if (!s.finished.contains(id)) {
+    return find_parked_job(s, io, id, [id, reply, then](const ParkedJob* job) {
+      if (job != nullptr) return then(job->record);
+      reply(Error{ErrorKind::not_found, "no job is called '" + id.text + "'"});
+    });
+  }
   read_job(s, io, id,
            [reply, then](const Result<JobRecord>& job) { job ? then(*job) : reply(job.error()); });
 }

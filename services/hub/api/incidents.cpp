@@ -245,11 +245,25 @@ void Incidents::count_lost_images(protocol::JobState state, const Failure& failu
   needs_write_ = was_dirty || is_worth_writing;
 }
 
+void Incidents::count_lost_subscribers(const std::string& what) {
+  Burst& burst = lost_subscribers_;
+  if (burst.count == 0 || s_.now.steady - burst.last > kBurstPause ||
+      added_ - burst.number >= kMaxIncidents) {
+    add("results are no longer kept for a subscriber", true);
+    burst = {.number = added_};
+  }
+  burst.last = s_.now.steady;
+  retell(burst.number, ++burst.count == 1
+                           ? what + "."
+                           : fmt::format("{}. This is the latest of {} cases.", what, burst.count));
+}
+
 void Incidents::take(const Notice& notice) {
   using enum Notice::Kind;
   const WorkerId& id = notice.worker;
   if (notice.kind == refused)
     return count_lost_images(protocol::JobState::refused, {notice.code, notice.what}, 1);
+  if (notice.kind == results_lost) return count_lost_subscribers(notice.what);
   if (notice.kind == weights_changed) {
     add(id.text + " found a changed weight", true);
     return retell(added_, notice.what);

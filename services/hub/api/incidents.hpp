@@ -57,6 +57,7 @@ class Incidents {
   void follow_outages();
   void take_lost_worker(const Worker& worker, Loss loss);
   void count_lost_images(protocol::JobState state, const Failure& failure, std::int64_t count);
+  void count_lost_subscribers(const std::string& what);
   void compare_all();
   void begin_recovery(const WorkerId& worker, const std::string& cause);
   void add_job(std::size_t number, const JobSummary& job);
@@ -77,6 +78,7 @@ class Incidents {
   std::size_t start_ = 0;  // The incident of this process's start, if it has one.
   std::map<Outage::Of, OpenOutage> outages_;
   std::map<std::pair<protocol::JobState, FailureCode>, Burst> bursts_;
+  Burst lost_subscribers_;
   std::optional<std::int64_t> refused_by_broker_;
   // An outage explains why these workers are away, until they are heard after `excused_since_`.
   std::set<WorkerId> excused_;

@@ -17,6 +17,7 @@
 #include "services/hub/scheduler/objections.hpp"
 #include "services/hub/storage/job_store.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/parked_jobs.hpp"
 
 namespace hyps::hub {
 
@@ -33,7 +34,12 @@ void answer_of_job(const State& s, Io& io, const Question& question, const Repli
   if (const Job* job = s.jobs.find(id)) {
     return reply(job_text(s, job->record(), true, hindrances(s, *job)));
   }
-  if (!s.finished.contains(id)) return reply(unknown(question));
+  if (!s.finished.contains(id)) {
+    return find_parked_job(s, io, id, [&s, question, reply](const ParkedJob* job) {
+      if (job == nullptr) return reply(unknown(question));
+      reply(job_text(s, job->record, true, {"the jobs that were accepted before it"}));
+    });
+  }
   read_job(s, io, id, [&s, reply](const Result<JobRecord>& job) {
     if (!job.ok()) return reply(job.error());
     reply(job_text(s, *job, s.finished.has_feature_maps(job->summary.id), {}));

@@ -234,6 +234,7 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
     if (reports(worker, protocol::kCorruptedOnPurpose.code))
       add_trouble("the worker " + id.text + " " + protocol::kCorruptedOnPurpose.message);
   }
+  if (!s.broker.spool_problem.empty()) add_trouble(s.broker.spool_problem);
   if (s.session.overflow_shown_until) {
     add_trouble(
         "the broker's queue was full while the hub was away, so later images were lost; "

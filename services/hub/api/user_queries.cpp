@@ -47,6 +47,19 @@ Publish reply_to(const UserQuery& query, std::string text) {
           .is_reply = true};
 }
 
+// Queries share the hub's thread with the jobs. Returns the rate that this one exceeds, or 0.
+std::int64_t exceeded_rate(Api& api, const UserQuery& query) {
+  constexpr std::int64_t kPerResponseTopic = 50;
+  constexpr std::int64_t kInAll = 100;
+  constexpr std::int64_t kPagesOfResults = 200;
+  const Milliseconds now = api.state.now.steady;
+  if (query.history)
+    return api.queries_by_kind.take("history", kPagesOfResults, now) ? 0 : kPagesOfResults;
+  if (!api.queries_by_topic.take(query.response_topic, kPerResponseTopic, now))
+    return kPerResponseTopic;
+  return api.queries_by_kind.take("other", kInAll, now) ? 0 : kInAll;
+}
+
 // Each piece says how many are left after it.
 void publish_in_pieces(Io& io, const UserQuery& query, const std::string& text, std::size_t bytes) {
   constexpr std::size_t kMaxPieces = 8192;  // The bus and the broker each queue 20,000 messages.
@@ -78,9 +91,15 @@ std::optional<Publish> refuse_query(const Config& config, const UserQuery& query
   return reply_to(query, error_reply(error));
 }
 
-Status on_user_query(const Api& api, const UserQuery& query) {
+Status on_user_query(Api& api, const UserQuery& query) {
   if (const std::string fault = fault_of(api.state.config, query); !fault.empty())
     return invalid(fault);
+  if (const std::int64_t rate = exceeded_rate(api, query); rate > 0) {
+    const Error error{ErrorKind::overloaded,
+                      fmt::format("more than {} queries per second; try again later", rate)};
+    api.io.emit(reply_to(query, error_reply(error)));
+    return {};
+  }
   auto parsed = query.history ? ParsedQuestion() : parse_question(query.text);
   const std::size_t piece_bytes = parsed.ok() ? parsed->piece_bytes : 0;
   UserQuery asker{{}, query.response_topic, query.correlation};

@@ -6,7 +6,7 @@
 namespace hyps::hub {
 
 // Errors: invalid (the query cannot be answered at all).
-Status on_user_query(const Api& api, const UserQuery& query);
+Status on_user_query(Api& api, const UserQuery& query);
 
 // The reply of a hub that does not serve, if the query has a usable response topic.
 std::optional<Publish> refuse_query(const Config& config, const UserQuery& query,

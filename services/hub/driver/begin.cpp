@@ -151,6 +151,8 @@ void begin_jobs(JobPath& path, Restored& restored) {
   for (const JobRecord& job : restored.jobs) {
     s.jobs.skip_to(std::max(job.summary.sequence, job.summary.ended) + 1);
   }
+  s.jobs.lanes() = std::move(restored.lanes);
+  for (const auto& [key, lane] : s.jobs.lanes()) s.jobs.skip_to(lane.last_sequence + 1);
   std::ranges::sort(restored.jobs, {}, [](const JobRecord& job) { return job.summary.sequence; });
   std::set<JobId> known;
   for (JobRecord& job : restored.jobs) {
@@ -184,7 +186,8 @@ void begin(JobPath& path, Restored restored) {
   for (const auto& what : restored.damaged) {
     s.io.log(Log::Level::error, "record.damaged", {{"record", what}});
   }
-  path.outbox.restore(std::move(restored.outbox), restored.subscribers);
+  path.outbox.restore(restored.outbox, restored.subscribers);
+  path.input_streams.restore(restored.input_streams);
   begin_models(s, restored);
   begin_jobs(path, restored);
   supersede_overtaken_frames(path);
@@ -197,6 +200,11 @@ void begin(JobPath& path, Restored restored) {
 void tell_resumed(JobPath& path) {
   for (Job* job : path.state.jobs.all()) {
     if (job->is(JobState::closing)) continue;
+    // A waiting job's record must not grow with each restart.
+    const auto& timeline = job->record().timeline;
+    if (job->is(JobState::waiting) && !timeline.empty() &&
+        timeline.back().event == EventKind::resumed)
+      continue;
     std::string stored;
     for (const Task& task : job->tasks()) {
       if (task.is(Task::State::stored))

@@ -215,6 +215,7 @@ struct Handle {
     path.attempts.on_tensor_lost(e);
   }
   void operator()(const UserInput& e) const { path.intake.on_user_input(e); }
+  void operator()(const QueuedInput& e) const { path.input_streams.on_input(e); }
   void operator()(const UserQuery& e) const {
     const Status answered = on_user_query(api, e);
     if (answered.ok()) return;
@@ -238,6 +239,7 @@ struct Handle {
   void operator()(const Persisted& e) const { s.io.complete(e); }
   void operator()(const Synced& e) const { s.io.complete(e); }
   void operator()(const RecordRead& e) const { s.io.complete(e); }
+  void operator()(const RecordsScanned& e) const { s.io.complete(e); }
   void operator()(const InputNotSent& e) const { path.attempts.on_input_not_sent(e); }
   void operator()(const PartsRead& e) const {
     for (const auto& [peer, file, offset, data] : e.parts) {
@@ -326,6 +328,7 @@ std::vector<Effect> Core::settle(Now now) {
   }
   path_.delivery.abort_stale_relays();  // they take credits
   if (std::exchange(s.due.schedule, false)) path_.dispatcher.schedule();
+  path_.backlog.refill();
   api_.incidents.time_recoveries();
   s.io.end_round();
   if (s.disk.begin_reclaim(now.steady)) s.io.emit(ReclaimSpace{});
@@ -418,7 +421,8 @@ bool Core::overlaps(const Event& event) {
     return message->peer.role == Role::worker &&
            std::holds_alternative<protocol::TaskDone>(message->message);
   }
-  return std::holds_alternative<UserInput>(event) || std::holds_alternative<TensorArrived>(event) ||
+  return std::holds_alternative<UserInput>(event) || std::holds_alternative<QueuedInput>(event) ||
+         std::holds_alternative<TensorArrived>(event) ||
          std::holds_alternative<AnswerSent>(event) || std::holds_alternative<InputSent>(event);
 }
 

@@ -14,6 +14,7 @@
 #include "services/hub/dispatch/dispatcher.hpp"
 #include "services/hub/files/repair.hpp"
 #include "services/hub/files/scrub.hpp"
+#include "services/hub/jobs/input_streams.hpp"
 #include "services/hub/jobs/outputs.hpp"
 #include "services/hub/storage/restore.hpp"
 #include "services/hub/verification/probation.hpp"
@@ -29,7 +30,9 @@ struct JobPath {
   Outbox outbox{state};
   Publisher publisher{state, store, outbox};
   Lifecycle lifecycle{state, store, publisher};
-  Intake intake{state, store, publisher, lifecycle};
+  Backlog backlog{state, store, lifecycle};
+  Intake intake{state, store, publisher, lifecycle, backlog};
+  InputStreams input_streams{state, intake};
   Migration migration{state, store, lifecycle};
   OutputServer outputs{state, lifecycle, intake};
   Delivery delivery{state, migration};

@@ -8,6 +8,7 @@
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "services/hub/api/cameras.hpp"
+#include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/metrics.hpp"
 #include "services/hub/api/user_queries.hpp"
 #include "services/hub/driver/endpoint.hpp"
@@ -35,10 +36,11 @@ class Follower {
             [this] { return node_.mirrored_records(); }) {}
 
   void run(const std::atomic<bool>& stopped) {
-    if (session_.name().empty()) host_.subscribe(bus::kAllInputs);
     host_.subscribe(kLeaderTopic);
     host_.subscribe(bus::kQueries);
     host_.subscribe(kCameraSwitches);
+    if (!config_.home_assistant.empty())
+      host_.subscribe(filter_of(sensor_settings(config_), "switch"));
     host_.subscribe(bus::status_topic("manager", "+"));
     host_.subscribe(bus::status_topic("voter", "+"));
     host_.run({.news = [this](const bus::News& news) { take(news); },
@@ -104,25 +106,28 @@ class Follower {
   [[nodiscard]] bool refuses_images() const {
     const Milliseconds silence = runtime::now().steady - leader_heard_at_;
     const Milliseconds timeout = announced_.leader.empty() ? kRefusalDelay : kLeaderTimeout;
-    return may_refuse() && (session_.name().empty() || silence > timeout);
+    return may_refuse() && silence > timeout;
   }
 
-  // The leader reads this broker's input session. While none can, this hub reads it, and refuses.
+  // The leader reads this broker's input session. While none can, this hub refuses new images.
+  // Those in the plugin's queue wait for a leader.
   void update_session() {
-    if (!has_broker_ || !refuses_images() || session_.name().empty()) return session_.close();
+    if (!has_broker_ || !refuses_images()) return session_.close();
     if (session_.get() != nullptr) return;
     const auto on_message = [this](bus::Message message) {
-      if (bus::parse_input_topic(message.topic))
+      if (bus::parse_input_topic(message.topic) && !is_queued_by_broker(message))
         host_.inbox().take(std::move(message), runtime::now().steady);
     };
     const auto on_batch = [this, on_message](std::vector<bus::Message> batch) {
-      batches_.add(batch);
       for (bus::Message& message : batch) on_message(std::move(message));
-      batches_.acknowledge(*session_.get());
+      session_.get()->acknowledge();
     };
     const auto on_connected = [this] {
-      batches_.on_connected();
       session_.get()->subscribe(bus::kAllInputs);
+      session_.get()->publish({.topic = bus::plugin::kTakenTopic,
+                               .payload = Blob::of(bus::plugin::encode(bus::plugin::Taken())),
+                               .is_expendable = true});
+      publish({bus::status_topic("hub", config_.id), bus::kOffline, true});
     };
     session_.open({on_connected, on_batch, on_message});
   }
@@ -157,7 +162,6 @@ class Follower {
   std::map<bus::Role, std::set<std::string>> online_;  // This node's managers and voters.
   bus::Host host_;
   InputSession session_{config_, host_};
-  InputBatches batches_;
   Milliseconds leader_heard_at_{0};
   Endpoint endpoint_;
 };

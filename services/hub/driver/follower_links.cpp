@@ -2,12 +2,21 @@
 
 #include <algorithm>
 
-#include "common/cluster/messaging/broker_plugin.hpp"
+#include "common/cluster/protocol/version.hpp"
+#include "services/hub/driver/mirrored_topics.hpp"
 
 namespace hyps::hub {
 
+void FollowerLinks::Link::note_response_topic(const std::string& topic) {
+  constexpr std::size_t kMaxResponseTopics = 256;
+  if (topic.empty() || std::ranges::count(response_topics, topic) > 0) return;
+  response_topics.push_back(topic);
+  if (response_topics.size() > kMaxResponseTopics) response_topics.pop_front();
+}
+
 void FollowerLinks::tick() {
   constexpr Milliseconds kHeartbeatPeriod{1000};
+  for (Link& link : links_) link.feed.tick();
   if (s_.now.steady < next_heartbeat_ || !s_.control.is_from_leader()) return;
   next_heartbeat_ = s_.now.steady + kHeartbeatPeriod;
   const auto is_to = [](const Link& link, const bus::Announcement::Node& node) {
@@ -18,7 +27,7 @@ void FollowerLinks::tick() {
     if (std::ranges::any_of(s_.control.nodes, [&](auto& node) { return is_to(link, node); })) {
       keep_alive(link);
     } else {
-      link.session.close();
+      link.close();
       take_(BrokerReported{link.node});
     }
   }
@@ -26,15 +35,14 @@ void FollowerLinks::tick() {
     if (node.name == s_.control.node || node.broker.host.empty() ||
         std::ranges::any_of(links_, [&](const Link& link) { return is_to(link, node); }))
       continue;
-    Link& link = links_.emplace_back(s_, host_, node);
-    link.session.name().empty() ? links_.pop_back() : open(link);
+    open(links_.emplace_back(*this, node));
   }
 }
 
 void FollowerLinks::open(Link& link) {
   link.heard_at = s_.now.steady;
   const auto on_batch = [this, &link](std::vector<bus::Message> batch) {
-    link.batches.add(batch);
+    link.batches.add();
     for (bus::Message& message : batch) on_message(link, std::move(message));
   };
   link.session.open({[this, &link] { on_connected(link); }, on_batch,
@@ -50,43 +58,49 @@ void FollowerLinks::keep_alive(Link& link) {
   // A large image may need longer than that on this network, and would begin again each time.
   if (std::exchange(link.awaits_first_message, false))
     link.max_silence = std::min(2 * link.max_silence, kLongestSilence);
-  link.session.close();
+  link.close();
   link.batches = {};
   open(link);
 }
 
 void FollowerLinks::on_connected(Link& link) {
-  link.batches.on_connected();
   link.awaits_first_message = true;
   take_(BrokerReported{link.node});
   bus::Session& session = *link.session.get();
   session.subscribe(bus::kAllInputs);
   // A former leader has left these. It will need the claims when it leads again.
   for (const auto& [name, model] : s_.models) session.unsubscribe(inputs_of(name));
+  for (const std::string& filter : mirrored_filters(s_.config)) session.unsubscribe(filter);
   session.subscribe(bus::kHubClaim);
   session.subscribe(bus::plugin::kReportTopic);
   session.subscribe(kLeaderTopic);
   session.publish({.topic = kLeaderTopic, .is_expendable = true});
+  link.feed.on_connected(session, random_number());
+  // Home Assistant's entities are available only while the hub is online.
+  session.publish(
+      {.topic = bus::status_topic("hub", s_.config.id),
+       .payload = Blob::copy_of(std::string_view(bus::kOnline)),
+       .retained = true,
+       .properties = {{bus::kProtocolProperty, std::to_string(protocol::kProtocolVersion)}}});
+  on_linked_();
 }
 
 void FollowerLinks::on_message(Link& link, bus::Message message) {
-  constexpr std::size_t kMaxResponseTopics = 256;
   link.awaits_first_message = false;
   link.heard_at = s_.now.steady;
   if (message.topic == bus::plugin::kReportTopic)
     return take_(BrokerReported{link.node, std::move(message.payload)});
-  if (!bus::parse_input_topic(message.topic)) return;
-  auto& topics = link.response_topics;
-  if (!message.response_topic.empty() && std::ranges::count(topics, message.response_topic) == 0) {
-    topics.push_back(message.response_topic);
-    if (topics.size() > kMaxResponseTopics) topics.pop_front();
-  }
+  if (link.feed.on_message(message) || !bus::parse_input_topic(message.topic) ||
+      is_queued_by_broker(message))
+    return;
+  link.note_response_topic(message.response_topic);
   parse_input(std::move(message), /*has_waited=*/false, take_);
 }
 
 void FollowerLinks::end_round() {
   for (Link& link : links_) {
     if (link.session.get() != nullptr) link.batches.end_round(s_.io, *link.session.get());
+    link.feed.end_round();
   }
 }
 
@@ -108,8 +122,16 @@ void FollowerLinks::forward(const Publish& message) {
   }
 }
 
+void FollowerLinks::mirror(bus::Message message) {
+  if (!is_mirrored(message.topic)) return;
+  message.is_expendable = false;  // Persistent sessions keep only messages with QoS 1.
+  for (Link& link : links_) {
+    if (link.session.get() != nullptr) link.session.get()->publish(message);
+  }
+}
+
 void FollowerLinks::close() {
-  for (Link& link : links_) link.session.close();
+  for (Link& link : links_) link.close();
 }
 
 }  // namespace hyps::hub

@@ -13,9 +13,6 @@ InputSession::InputSession(const Config& config, bus::Host& host, const bus::Add
     options_.port = broker.port;
     options_.tracker.reset();
   }
-  // A broker with settings from an earlier release allows each certificate one connection.
-  if (config.broker.certificate.empty() || options_.tls.certificate != config.broker.certificate)
-    name_ = options_.client_id;
 }
 
 bus::Session& InputSession::open(const bus::Session::Handlers& handlers) {

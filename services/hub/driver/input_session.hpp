@@ -15,9 +15,7 @@ class InputSession {
   // The default broker is the hub's own.
   InputSession(const Config& config, bus::Host& host, const bus::Address& broker = {});
 
-  // It is empty if the hub's certificates allow no session.
-  [[nodiscard]] const std::string& name() const { return name_; }
-  // REQUIRES: it has a name, and is closed.
+  // REQUIRES: it is closed.
   bus::Session& open(const bus::Session::Handlers& handlers);
   // No handler runs afterwards.
   void close();
@@ -26,7 +24,6 @@ class InputSession {
  private:
   bus::Host& host_;
   bus::MqttOptions options_;
-  std::string name_;
   std::uint64_t closings_ = 0;
   std::unique_ptr<bus::Session> session_;
   std::future<void> closing_;

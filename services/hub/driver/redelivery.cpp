@@ -41,7 +41,6 @@ bool Redelivery::is_kept(const bus::Message& message) const {
 bool Redelivery::take_live(const bus::Message& message) {
   constexpr std::size_t kMaxHeldBytes = 16U << 20U;
   if (!is_kept(message)) return false;
-  if (is_only_copy(message)) return true;  // The plugin does not know this connection yet.
   held_.push_back(message);
   held_bytes_ += message.payload.size() + kMessageOverhead;
   if (session_ != nullptr) bytes_after_claim_ += message.payload.size() + kMessageOverhead;
@@ -79,9 +78,8 @@ void Redelivery::take_first_copy(bus::Message message, Copy copy) {
 
 void Redelivery::on_session_connected() {
   subscribed_.clear();
-  batches_.on_connected();
   follow_models();
-  session_->unsubscribe(bus::kAllInputs);  // A broker starts with this subscription.
+  session_->unsubscribe(bus::kAllInputs);  // The leader of another term has left it.
   session_->subscribe(bus::kHubStatuses);
   session_->subscribe(bus::kHubClaim);
 }
@@ -94,7 +92,7 @@ void Redelivery::follow_models() {
 }
 
 void Redelivery::on_batch(std::vector<bus::Message> batch) {
-  batches_.add(batch);
+  batches_.add();
   std::set<ModelName> unwanted;
   for (bus::Message& message : batch) {
     if (message.topic == bus::kHubClaim) {
@@ -104,11 +102,7 @@ void Redelivery::on_batch(std::vector<bus::Message> batch) {
       if (model == nullptr || !model->spec.is_durable()) unwanted.insert(input->model);
       if (!other_hub_.empty()) continue;
       has_backlog_ = true;
-      if (is_only_copy(message)) {
-        parse_input(std::move(message), is_catching_up_, take_);
-      } else if (is_kept(message)) {
-        take_first_copy(std::move(message), Copy::session);
-      }
+      if (is_kept(message)) take_first_copy(std::move(message), Copy::session);
     } else if (message.topic == bus::status_topic("hub", other_hub_) &&
                message.payload.text() == bus::kOffline) {
       other_hub_.clear();

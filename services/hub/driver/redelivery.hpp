@@ -1,6 +1,7 @@
-// Redelivery: recovers the images that were published while the hub was away (README.md, "The input
-// session"). Each such image also arrives through a persistent session, and whichever copy comes
-// first becomes the job. It has no thread or clock, so tests/sim runs it as it is.
+// Redelivery: recovers the images that were published to a broker without the plugin while the hub
+// was away (README.md, "The input session"). Each such image also arrives through a persistent
+// session, and whichever copy comes first becomes the job. It has no thread or clock, so tests/sim
+// runs it as it is.
 #pragma once
 
 #include <deque>
@@ -15,8 +16,7 @@ namespace hyps::hub {
 
 inline constexpr const char* kNoSessionAdvice =
     "Images that are published while the hub restarts are lost, because it has no session at the "
-    "broker. With certificates, run `sudo hyps certs upgrade` and restart the hub, or repeat "
-    "deploy/secure.sh or deploy/cluster.sh; see docs/upgrade.md.";
+    "broker. Allow the client ID hyps-inputs a persistent session there; see docs/promises.md.";
 
 // One object serves one connection of the hub to the broker.
 class Redelivery {

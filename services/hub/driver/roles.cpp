@@ -201,7 +201,8 @@ class Roles {
         .tick = std::bind_front(&control::Node::tick, &node, /*is_serving=*/true),
         .join = [&](auto request) { return control::handle_join(options_, request, admit); },
         .cancel = [&] { store->end(); },
-        .take_forwarded = [&] { return node.take_forwarded(); }};
+        .take_forwarded = [&] { return node.take_forwarded(); },
+        .is_leader = true};
     const Status served = restarting_on_violation([&]() -> Status {
       HYPS_TRY(const auto shell, make_shell(store));
       return shell->run(stopped_, control);

@@ -47,6 +47,27 @@ Result<Blob> read_input(const store::Store& store, const SendCheckpoint& send) {
   return send.data ? Result<Blob>(*send.data) : read_verified(store, send.task.job, send.tensor);
 }
 
+// A damaged value does not end the scan.
+Result<ScannedRecords> scan_records(const store::Store& store, const ScanRecords& range) {
+  std::vector<std::string> keys;
+  HYPS_CHECK(store.scan_keys_after(range.prefix, range.after, [&](std::string_view key) {
+    keys.emplace_back(key);
+    return keys.size() <= range.max_records;
+  }));
+  ScannedRecords page;
+  std::size_t bytes = 0;
+  for (std::string& key : keys) {
+    if (page.records.size() == range.max_records || bytes >= range.max_bytes) return page;
+    Result<Blob> value = store.get(key);
+    if (!value && value.error().kind == ErrorKind::not_found) continue;
+    if (!value && value.error().kind != ErrorKind::corrupt) return value.error();
+    bytes += value ? value->size() : 0;
+    page.records.emplace_back(std::move(key), std::move(value));
+  }
+  page.is_complete = keys.size() <= range.max_records;
+  return page;
+}
+
 InputNotSent not_sent(const SendCheckpoint& send, const Error& error) {
   return {send.to, send.task, send.epoch, send.tensor.tensor, error};
 }
@@ -404,6 +425,13 @@ struct Act {
     };
     if (e.in_background) return hub.ports_.aside("read", std::move(read));
     hub.answers_.push_back(read());
+  }
+
+  void operator()(const ScanRecords& e) const {
+    hub.write_all();
+    hub.ports_.aside("scan", [e, store = hub.ports_.store]() -> Event {
+      return RecordsScanned{scan_records(*store, e)};
+    });
   }
 
   // On another file system it copies gigabytes.

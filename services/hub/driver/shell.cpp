@@ -11,8 +11,10 @@
 #include "services/hub/api/cameras.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/metrics.hpp"
+#include "services/hub/driver/mirrored_topics.hpp"
 #include "services/hub/storage/conversion.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/open_store.hpp"
 
 namespace hyps::hub {
 
@@ -72,20 +74,25 @@ Result<std::unique_ptr<Shell>> Shell::make(Config config, std::unique_ptr<bus::B
   HYPS_TRY(Restored restored, read_records(*store));
   restored.violations = std::move(violations);
   HYPS_TRY(std::string alias_key, alias_key_in(*store));
+  HYPS_TRY(const std::string store_key, read_store_key(config));
   return std::unique_ptr<Shell>(new Shell(std::move(config), std::move(bus), std::move(pulse),
                                           std::move(store), std::move(restored),
-                                          std::move(alias_key)));
+                                          std::move(alias_key), store_key));
 }
 
 Shell::Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::Pulse> pulse,
-             std::shared_ptr<store::Store> store, Restored restored, std::string alias_key)
+             std::shared_ptr<store::Store> store, Restored restored, std::string alias_key,
+             const std::string& secret)
     : config_(std::move(config)),
       host_(host_options(config_), std::move(bus)),
       store_(std::move(store)),
       compressor_(config_.compression, [this] { return host_.link_rates().sending; }),
       rounds_(config_, std::move(restored), random_number(), ports(std::move(alias_key))),
       session_(config_, host_),
-      claim_(config_.id + " " + std::to_string(random_number()) + " " + session_.name()),
+      feed_(rounds_.state(), secret, std::bind_front(&Rounds::take, &rounds_)),
+      followers_(rounds_.state(), host_, secret, std::bind_front(&Rounds::take, &rounds_),
+                 [this] { watch_mirrored_topics(); }),
+      claim_(config_.id + " " + std::to_string(random_number()) + " " + bus::kInputSession),
       earlier_claims_(remember_claim(*store_, claim_)),
       pulse_(std::move(pulse)),
       endpoint_(
@@ -138,7 +145,8 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
     if (message.topic.starts_with(kVoterTopics)) voter_heard_at_ = heard_at_;
     return restore_deleted(message) || take_claim(message) || take_join(message) ||
            take_report(message) || rounds_.take_echo(message) ||
-           (redelivery_ && redelivery_->take_live(message));
+           (bus::parse_input_topic(message.topic) && is_queued_by_broker(message)) ||
+           redelivery_->take_live(message);
   };
   handlers.connected = [this] {
     announce(/*is_due=*/true);
@@ -155,13 +163,15 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
     for (auto& [topic, command] : control_.take_forwarded())
       rounds_.take(ForeignMessage{topic, Blob::of(std::move(command.payload))});
     rounds_.tick();
-    if (redelivery_) redelivery_->tick();
+    redelivery_->tick();
+    feed_.tick();
     followers_.tick();
     endpoint_.open(runtime::now().steady);
   };
   handlers.end_round = [this] {
     rounds_.end();
-    if (redelivery_) redelivery_->end_round();
+    redelivery_->end_round();
+    feed_.end_round();
     followers_.end_round();
   };
   reset_session();
@@ -232,10 +242,10 @@ void Shell::look_for_others(const bus::PeerStatus& hub) {
   if (is_seated_) {
     // The last will of an earlier process of this hub may arrive late.
     if (is_own && !hub.online) host_.publish_status(bus::kOnline);
-  } else if (hub.online && !is_own) {
+  } else if (hub.online && !is_own && !control_.is_leader) {  // Otherwise, etcd has decided.
     other_hub_ = hub.peer.id;
     host_.stop();
-  } else if (hub.online && !hub.retained) {
+  } else if (hub.online && is_own && !hub.retained) {
     is_seated_ = true;
     claim();
   }
@@ -272,17 +282,35 @@ bool Shell::take_claim(const bus::Message& message) {
 }
 
 void Shell::reset_session() {
-  if (session_.name().empty()) return rounds_.take(SessionChanged{kNoSessionAdvice});
   if (redelivery_) redelivery_->release_held();
   session_.close();
+  feed_.on_closed();
   redelivery_.emplace(rounds_.state(), claim_, std::bind_front(&Rounds::take, &rounds_));
 }
 
 void Shell::open_session() {
-  if (!redelivery_ || session_.get() != nullptr) return;
-  redelivery_->attach(
-      session_.open({std::bind_front(&Redelivery::on_session_connected, &*redelivery_),
-                     std::bind_front(&Redelivery::on_batch, &*redelivery_)}));
+  if (session_.get() != nullptr) return;
+  const auto on_connected = [this] {
+    redelivery_->on_session_connected();
+    feed_.on_connected(*session_.get(), random_number());
+    watch_mirrored_topics();
+  };
+  const auto on_expendable = [this](bus::Message message) {
+    // The main connection has the images and the statuses too.
+    if (feed_.on_message(message) || bus::parse_input_topic(message.topic) ||
+        message.topic.starts_with("hyps/hub/"))
+      return;
+    followers_.mirror(std::move(message));
+  };
+  redelivery_->attach(session_.open(
+      {on_connected, std::bind_front(&Redelivery::on_batch, &*redelivery_), on_expendable}));
+}
+
+// Each subscription brings the retained messages again, which a new follower needs.
+void Shell::watch_mirrored_topics() {
+  if (session_.get() == nullptr) return;
+  for (const std::string& filter : mirrored_filters(config_))
+    control_.is_leader ? session_.get()->watch(filter) : session_.get()->unsubscribe(filter);
 }
 
 void Shell::aside(const char* kind, std::function<Event()> work) {

@@ -33,6 +33,7 @@ class Shell {
     std::function<std::string(std::string_view request)> join;
     std::function<void()> cancel;  // Makes syncs return that wait for other nodes.
     std::function<control::Node::ForwardedByTopic()> take_forwarded;
+    bool is_leader = false;
   };
 
   // This and run() throw InvariantViolation. Errors: the store cannot be read.
@@ -47,7 +48,8 @@ class Shell {
 
  private:
   Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::Pulse> pulse,
-        std::shared_ptr<store::Store> store, Restored restored, std::string alias_key);
+        std::shared_ptr<store::Store> store, Restored restored, std::string alias_key,
+        const std::string& secret);
   [[nodiscard]] Rounds::Ports ports(std::string alias_key);
   void look_for_others(const bus::PeerStatus& hub);
   control::Shortages shortages();
@@ -59,6 +61,7 @@ class Shell {
   bool take_claim(const bus::Message& message);
   void reset_session();
   void open_session();
+  void watch_mirrored_topics();
   void aside(const char* kind, std::function<Event()> work);
 
   const Config config_;
@@ -68,8 +71,9 @@ class Shell {
   Rounds rounds_;
   Control control_;
   InputSession session_;
-  FollowerLinks followers_{rounds_.state(), host_, std::bind_front(&Rounds::take, &rounds_)};
-  std::optional<Redelivery> redelivery_;  // Unless the session is unavailable.
+  FeedReader feed_;
+  FollowerLinks followers_;
+  std::optional<Redelivery> redelivery_;  // Each connection has its own.
   bool is_seated_ = false;   // the broker has our "online", and had no other hub's before
   const std::string claim_;  // Identifies this process (README.md, "One hub at a time").
   const std::vector<std::string> earlier_claims_;  // The processes before this one made them.

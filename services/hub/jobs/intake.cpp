@@ -24,16 +24,18 @@ constexpr std::int64_t kSharesPerQueue = 10;
 // disk space and memory as it leaves to the others.
 double fill_of(const State& s, const ModelName& model) {
   constexpr std::int64_t kAlwaysAdmitted = 16;
-  // A waiting job's record. Control nodes also hold it in their ledger and in etcd.
-  const std::int64_t bytes_per_job = s.control.nodes.empty() ? 2048 : 8192;
+  // Control nodes also hold each record in their ledger and in etcd, even that of a parked job.
+  const bool is_replicated = !s.control.nodes.empty();
+  const std::int64_t bytes_per_job = is_replicated ? 8192 : 2048;
   const auto ratio = [](std::int64_t used, std::int64_t limit) {
     return static_cast<double>(used) / static_cast<double>(std::max<std::int64_t>(limit, 1));
   };
   const std::int64_t jobs = s.jobs.count(model).total();
   if (s.config.max_waiting_jobs > 0) return ratio(jobs, s.config.max_waiting_jobs);
   if (jobs < kAlwaysAdmitted) return 0;
-  const double of_memory =
-      ratio(jobs, s.config.memory_bytes / 2 / bytes_per_job - std::ssize(s.jobs));
+  const std::int64_t own = jobs - (is_replicated ? 0 : s.jobs.count_parked(model));
+  const std::int64_t all = std::ssize(s.jobs) + (is_replicated ? s.jobs.count_parked() : 0);
+  const double of_memory = ratio(own, s.config.memory_bytes / 2 / bytes_per_job - all);
   if (s.disk.total() == 0) return of_memory;
   return std::max(of_memory,
                   ratio(s.jobs.waiting_bytes(model), s.disk.free() - s.config.disk_reserve_bytes));
@@ -207,7 +209,8 @@ JobSummary describe(const UserInput& input) {
   return job;
 }
 
-Intake::Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle)
+Intake::Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
+               Backlog& backlog)
     : Rules(state),
       jobs_(state.jobs),
       models_(state.models),
@@ -216,10 +219,18 @@ Intake::Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& l
       random_(state.random),
       store_(store),
       publisher_(publisher),
-      lifecycle_(lifecycle) {}
+      lifecycle_(lifecycle),
+      backlog_(backlog) {}
 
-void Intake::on_user_input(const UserInput& input) {
-  JobSummary job = describe(input);
+void Intake::on_user_input(const UserInput& input, const JobId& default_id) {
+  const JobSummary job = describe(input);
+  find_parked_job(s_, io_, job.id, [this, input, job, default_id](const ParkedJob* parked) {
+    admit(input, job, default_id, parked);
+  });
+}
+
+void Intake::admit(const UserInput& input, JobSummary job, const JobId& default_id,
+                   const ParkedJob* parked) {
   job.is_durable = is_durable(s_, input);
   const Asker asker = asker_of(s_, input);
   if (const auto fault = fault_of(s_, input)) return refuse(job, asker, *fault);
@@ -229,9 +240,16 @@ void Intake::on_user_input(const UserInput& input) {
       may_be_ignored(input) ? lookup(retained_, retained_key(input)) : nullptr;
   if (retained != nullptr && *retained == image.hex()) return;
   // Before 0.7.0, this key of a JSON payload had no meaning, so a publisher may reuse its value.
-  const JobSummary* known = input.job_id.empty() ? s_.find_summary(job.id) : nullptr;
-  if (known != nullptr && (known->model != job.model || known->image != image)) job.id = {};
-  if (!job.id.empty() && answer_repeated(input, job)) return;
+  const JobSummary* known = parked != nullptr ? &parked->record.summary : s_.find_summary(job.id);
+  if (input.job_id.empty() && known != nullptr &&
+      (known->model != job.model || known->image != image)) {
+    job.id = {};
+    parked = nullptr;
+  }
+  const bool is_named = !job.id.empty();
+  if (!is_named) job.id = default_id;
+  if (!job.id.empty() && answer_repeated(input, job, parked)) return;
+  if (!is_named) job.id = {};  // A refusal names no job.
   if (const auto reason = refusal_reason(s_, input.model, input.source, job.is_durable))
     return refuse(job, asker, *reason);
   const std::int64_t rate = s_.config.user_jobs_per_second;
@@ -241,6 +259,7 @@ void Intake::on_user_input(const UserInput& input) {
                    fmt::format("{} sent more than {} images per second",
                                input.user.empty() ? "anonymous clients" : input.user, rate)});
   }
+  if (!is_named) job.id = default_id;
   accept(input, std::move(job), {}, [](const Status&) {});
   if (may_be_ignored(input)) remember_retained(input, image);
 }
@@ -264,15 +283,18 @@ void Intake::refuse_unstored(const Job& job, const Error& error) {
 }
 
 // A job ID that has been seen names the same job. Returns false if the ID is new.
-bool Intake::answer_repeated(const UserInput& input, const JobSummary& job) {
+bool Intake::answer_repeated(const UserInput& input, const JobSummary& job,
+                             const ParkedJob* parked) {
   const Asker asker = asker_of(s_, input);
-  const JobSummary* known = s_.find_summary(job.id);
+  const JobSummary* known = parked != nullptr ? &parked->record.summary : s_.find_summary(job.id);
   if (known == nullptr) {
     if (count_violations(s_, job.id) < kMaxViolations) return false;
     refuse(job, asker, {FailureCode::internal_error, kViolationError});
   } else if (known->model != job.model || known->image != job.image) {
     refuse(job, asker,
            {FailureCode::bad_request, "this job-id was used before, for another model or input"});
+  } else if (parked != nullptr) {
+    backlog_.add_asker(*parked, asker);
   } else if (Job* unfinished = jobs_.find(job.id)) {
     unfinished->add_asker(asker);
   } else {
@@ -349,7 +371,7 @@ void Intake::on_written(const JobId& id, const Status& status, const Io::OnStatu
     refuse_unstored(*job, status.error());
     return then(status);
   }
-  lifecycle_.enqueue(*job);
+  if (!backlog_.takes(*job)) lifecycle_.enqueue(*job);
   const auto promise = [this, id, then](const Status& synced) {
     on_synced(id, synced);
     then(synced);
@@ -365,6 +387,8 @@ void Intake::on_synced(const JobId& id, const Status& status) {
     refuse_unstored(*job, status.error());
     return lifecycle_.forget(*job);  // It may have started, but nothing has been published of it.
   }
+  const bool is_for_backlog = job->is(JobState::accepting);
+  if (is_for_backlog) lifecycle_.enqueue(*job);
   job->promise();
   ++tally_.models[job->model()].accepted;
   due_.status = true;
@@ -376,6 +400,7 @@ void Intake::on_synced(const JobId& id, const Status& status) {
       publisher_.publish_event(job->summary(), event);
   }
   notices_.push_back({Notice::Kind::accepted, id});
+  if (is_for_backlog) backlog_.add(*job);
 }
 
 JobId Intake::add_internal_job(JobSummary summary, const Blob& image,
@@ -435,6 +460,13 @@ void Intake::accept_replay(const JobSummary& original, const JobId& id, const Re
 }
 
 void Intake::on_cancel(const Peer& peer, const protocol::Cancel& cancel) {
+  find_parked_job(s_, io_, cancel.job, [this, peer, cancel](const ParkedJob* parked) {
+    if (parked == nullptr) return cancel_loaded(peer, cancel);
+    backlog_.load(*parked, [this, peer, cancel] { cancel_loaded(peer, cancel); });
+  });
+}
+
+void Intake::cancel_loaded(const Peer& peer, const protocol::Cancel& cancel) {
   constexpr std::size_t kMaxPerRequest = 1000;  // Their results are published in one round.
   const bool is_one = !cancel.job.empty();
   if (is_one ? s_.find_summary(cancel.job) == nullptr : !models_.contains(cancel.model)) {
@@ -450,7 +482,9 @@ void Intake::on_cancel(const Peer& peer, const protocol::Cancel& cancel) {
            !(job->is(JobState::waiting) || job->is(JobState::running));
   });
   std::size_t cancelled = std::min(jobs.size(), kMaxPerRequest);
-  const std::size_t left = jobs.size() - cancelled;
+  const std::int64_t parked = is_one ? 0 : s_.jobs.count_parked(cancel.model);
+  const std::size_t left = jobs.size() - cancelled + static_cast<std::size_t>(parked);
+  if (parked > 0 && jobs.size() == cancelled) backlog_.hurry(cancel.model);
   for (Job* job : std::span(jobs).first(cancelled))
     lifecycle_.fail(*job, {FailureCode::cancelled, "cancelled"});
   // The job may have been cancelled by the same request before, if its reply was lost.

@@ -1,7 +1,7 @@
 // Intake: accepts or refuses images, and handles the requests of clients to replay or cancel jobs.
 #pragma once
 
-#include "services/hub/jobs/lifecycle.hpp"
+#include "services/hub/jobs/backlog.hpp"
 #include "services/hub/state/allowance.hpp"
 
 namespace hyps::hub {
@@ -26,10 +26,12 @@ JobSummary describe(const UserInput& input);
 
 class Intake : Rules {
  public:
-  Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle);
+  Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
+         Backlog& backlog);
 
   void restore(std::map<std::string, std::string> retained) { retained_ = std::move(retained); }
-  void on_user_input(const UserInput& input);
+  // The job gets `default_id`, or else a random one, unless the input names its ID.
+  void on_user_input(const UserInput& input, const JobId& default_id = {});
   void on_replay(const Peer& peer, const protocol::Replay& replay);
   void on_cancel(const Peer& peer, const protocol::Cancel& cancel);
   // Starts a spot check or a recomputation, ahead of all waiting jobs. If its image cannot be
@@ -41,7 +43,10 @@ class Intake : Rules {
   JobId new_job_id();
   void refuse(const JobSummary& job, const Asker& asker, const Failure& why);
   void refuse_unstored(const Job& job, const Error& error);
-  bool answer_repeated(const UserInput& input, const JobSummary& job);
+  void admit(const UserInput& input, JobSummary job, const JobId& default_id,
+             const ParkedJob* parked);
+  bool answer_repeated(const UserInput& input, const JobSummary& job, const ParkedJob* parked);
+  void cancel_loaded(const Peer& peer, const protocol::Cancel& cancel);
   void remember_retained(const UserInput& input, const Digest& image);
   void accept(const UserInput& input, JobSummary described, const std::string& detail,
               const Io::OnStatus& then);
@@ -58,6 +63,7 @@ class Intake : Rules {
   JobStore& store_;
   Publisher& publisher_;
   Lifecycle& lifecycle_;
+  Backlog& backlog_;
   Allowance allowance_;
   // The digest of each source's latest retained image, which a bridge repeats when it reconnects.
   std::map<std::string, std::string> retained_;

@@ -1,9 +1,11 @@
 #include "services/hub/jobs/outbox.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 
-#include "common/base/encoding.hpp"
+#include "services/hub/jobs/results.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -11,29 +13,25 @@ namespace {
 
 namespace plugin = bus::plugin;
 
-constexpr std::int64_t kMaxOutboxResults = 18'000;
-constexpr std::int64_t kMaxOutboxBytes = 96 << 20;
-constexpr std::int64_t kMaxReplicatedOutboxBytes = 16 << 20;  // Control nodes hold it in memory.
 constexpr std::size_t kResultsPerRepeat = 200;
-constexpr std::int64_t kBytesPerRepeat = 256 << 10;
+constexpr std::size_t kShownIdBytes = 64;
 constexpr Milliseconds kUpkeepPeriod{1000};
 
 std::int64_t day_of(const Now& now) {
   return std::chrono::floor<std::chrono::days>(Milliseconds(now.unix_ms)).count();
 }
 
-Blob encode_outcome(const Publish& outcome) {
-  return Blob::of(outcome.topic + '\0' + to_hex(outcome.correlation) + '\0' + outcome.payload);
-}
-
-std::optional<Publish> decode_outcome(const Result<Blob>& record) {
-  const std::string_view text = record ? record->text() : "";
-  const std::size_t first = text.find('\0');
-  const std::size_t second = text.find('\0', first + 1);
-  if (second == std::string_view::npos) return std::nullopt;
-  return Publish{.topic = std::string(text.substr(0, first)),
-                 .payload = std::string(text.substr(second + 1)),
-                 .correlation = from_hex(std::string(text.substr(first + 1, second - first - 1)))};
+// A result that the broker would not take must not hold up those behind it.
+void fit_into_packet(Publish& outcome, std::int64_t max_packet_bytes) {
+  constexpr std::int64_t kLargestPayload = 16 << 20;  // It is the limit of the followers' links.
+  constexpr std::int64_t kHeaderBytes = 128;
+  const std::int64_t room =
+      max_packet_bytes - kHeaderBytes - std::ssize(outcome.topic) - std::ssize(outcome.correlation);
+  if (std::ssize(outcome.payload) <= std::min(room, kLargestPayload)) return;
+  outcome.payload = as_failure(
+      outcome.payload, {FailureCode::result_too_large,
+                        fmt::format("the result has {} bytes, which the broker does not take",
+                                    outcome.payload.size())});
 }
 
 }  // namespace
@@ -43,35 +41,34 @@ std::int64_t Outbox::run() {
   return run_;
 }
 
-void Outbox::restore(std::map<Position, std::int64_t> sizes, std::string_view subscribers) {
-  sizes_ = std::move(sizes);
-  for (const auto& [number, bytes] : sizes_) {
-    latest_ = number;
-    bytes_ += bytes;
-  }
+void Outbox::restore(const OutboxExtent& extent, std::string_view subscribers) {
+  log_.restore(extent);
   saved_ = plugin::decode<decltype(saved_)>(subscribers).value_or(saved_);
   for (const plugin::Session& one : saved_) {
-    latest_ = std::max(latest_, one.acknowledged);
     // Earlier releases kept one for each user of an ID.
     plugin::Session& kept = subscribers_.try_emplace(one.id, one).first->second;
     if (one.seen_day > kept.seen_day) kept = one;
+    kept.acknowledged = std::min(kept.acknowledged, extent.latest);
   }
 }
 
-void Outbox::keep(Publish& outcome) {
+std::optional<plugin::Mark> Outbox::keep(const Publish& outcome, std::uint64_t sequence,
+                                         store::Batch& batch) {
   const auto is_owed = [&](const auto& entry) {
     return std::ranges::any_of(entry.second.filters, [&](const auto& filter) {
       return filter.second > 0 && bus::matches(filter.first, outcome.topic);
     });
   };
-  if (std::ranges::none_of(subscribers_, is_owed)) return;
-  const plugin::Mark mark{run(), latest_, latest_ + 1};
-  latest_ = mark.number;
-  Blob record = encode_outcome(outcome);
-  bytes_ += sizes_[latest_] = std::ssize(record.bytes());
-  // The job's marker is deleted later, so a power cut cannot lose both.
-  io_.put(outbox_key(latest_), std::move(record));
-  outcome.properties.emplace_back(plugin::kMarkProperty, mark.text());
+  if (std::ranges::none_of(subscribers_, is_owed)) return std::nullopt;
+  const Position after = s_.outbox.latest;
+  return plugin::Mark{run(), after, log_.append(outcome, sequence, batch)};
+}
+
+// A report lists its sessions in the order of their IDs.
+const plugin::Session* Outbox::find_reported(const Broker& broker, const std::string& id) {
+  const auto& sessions = broker.report.sessions;
+  const auto found = std::ranges::lower_bound(sessions, id, {}, &plugin::Session::id);
+  return found != sessions.end() && found->id == id ? &*found : nullptr;
 }
 
 // Returns the position up to which the subscriber needs nothing.
@@ -80,42 +77,58 @@ Outbox::Position Outbox::track(const plugin::Session& reported, bool is_current)
   plugin::Session& one = entry->second;
   const Position acknowledged = is_current ? reported.acknowledged : plugin::kUnknown;
   const bool is_new = is_unknown || reported.is_new;
-  if (is_new) one.acknowledged = acknowledged == plugin::kUnknown ? latest_ : acknowledged;
+  const Position latest = s_.outbox.latest;
+  if (is_new) one.acknowledged = acknowledged == plugin::kUnknown ? latest : acknowledged;
   if (is_new || acknowledged > one.acknowledged) overtaken_.erase(one.id);
-  one.acknowledged = std::max(one.acknowledged, std::min(acknowledged, latest_));
+  one.acknowledged = std::max(one.acknowledged, std::min(acknowledged, latest));
+  if (is_new) next_save_ = {};
   one.seen_day = day_of(s_.now);
   one.is_new = false;
+  one.may_be_transient = reported.may_be_transient;
   // Each broker may know other subscriptions of a subscriber that has moved.
   one.filters.clear();
   for (const auto& [node, broker] : brokers_) {
-    for (const plugin::Session& same : broker.report.sessions) {
-      if (same.id != one.id) continue;
-      for (const auto& [filter, qos] : same.filters)
-        one.filters[filter] = std::max(one.filters[filter], qos);
-    }
+    const plugin::Session* same = find_reported(broker, one.id);
+    if (same == nullptr) continue;
+    for (const auto& [filter, qos] : same->filters)
+      one.filters[filter] = std::max(one.filters[filter], qos);
   }
   return one.acknowledged;
 }
 
+void Outbox::forget(const std::string& id, const char* why) {
+  const auto has_it = [&](const auto& broker) {  // The subscriber may have moved there.
+    return find_reported(broker.second, id) != nullptr;
+  };
+  if (std::ranges::any_of(brokers_, has_it)) return;
+  const auto ended = subscribers_.extract(id);
+  if (ended.empty() || why == nullptr || ended.mapped().may_be_transient) return;
+  notices_.push_back({.kind = Notice::Kind::results_lost,
+                      .job = {},
+                      .what = fmt::format("The session of '{}' was ended, because {}",
+                                          id.substr(0, kShownIdBytes), why)});
+}
+
 void Outbox::on_report(const BrokerReported& event) {
   auto decoded = plugin::decode<plugin::Report>(event.report.text());
-  if (!decoded || decoded->sessions.size() > plugin::kMaxSessions) {
+  if (!decoded) {
     brokers_.erase(event.node);
     return;
   }
-  const plugin::Report& report = brokers_[event.node].report = std::move(*decoded);
+  Broker& broker = brokers_[event.node];
+  const plugin::Report& report = broker.report = std::move(*decoded);
   const bool is_current = report.run == run();
   bool needs_reply = !is_current || !report.ended.empty();
-  for (const std::string& key : report.ended) {
-    const auto has_it = [&](const auto& broker) {  // The subscriber may have moved there.
-      return std::ranges::count(broker.second.report.sessions, key, &plugin::Session::id) > 0;
-    };
-    if (std::ranges::none_of(brokers_, has_it)) subscribers_.erase(key);
-  }
+  for (const std::string& id : report.displaced) forget(id, "its user had too many sessions");
+  for (const std::string& id : report.ended) forget(id, nullptr);
   for (const plugin::Session& one : report.sessions) {
     if (track(one, is_current) > one.acknowledged || one.is_new) needs_reply = true;
   }
   if (needs_reply) resume(event.node);
+  // A plugin repeats its report while it waits, so those before the end of a repeat are outdated.
+  if (is_current && broker.repeats == 0) {
+    for (const Position after : report.wants_after) repeat(event.node, after);
+  }
   next_upkeep_ = s_.now.steady;  // The sooner the positions are written, the less is repeated.
   update_health();
 }
@@ -129,7 +142,8 @@ void Outbox::resume(const std::string& node, std::optional<plugin::Mark> mark) {
   const auto broker = brokers_.find(node);
   if (broker == brokers_.end()) return;
   broker->second.resumed_at = s_.now.steady;
-  plugin::Resume resume{run(), latest_};
+  plugin::Resume resume{run(), s_.outbox.latest, {}, broker->second.report.ended};
+  std::ranges::copy(broker->second.report.displaced, std::back_inserter(resume.forgotten));
   for (const plugin::Session& reported : broker->second.report.sessions) {
     if (const plugin::Session* one = lookup(subscribers_, reported.id))
       resume.acknowledged[one->id] = one->acknowledged;
@@ -142,28 +156,28 @@ void Outbox::resume(const std::string& node, std::optional<plugin::Mark> mark) {
 
 // A result that cannot be read is skipped, because the next mark reaches back over it.
 void Outbox::repeat(const std::string& node, Position after) {
-  const auto sent = std::make_shared<Position>(after);
-  auto next = sizes_.upper_bound(after);
-  std::int64_t bytes = 0;
-  for (std::size_t count = 0;
-       next != sizes_.end() && count < kResultsPerRepeat && bytes < kBytesPerRepeat;
-       ++next, ++count) {
-    bytes += next->second;
-    const Position number = next->first;
-    io_.read(outbox_key(number), [this, node, sent, number](const Result<Blob>& record) {
-      auto outcome = decode_outcome(record);
-      if (!outcome)
-        return io_.log(Log::Level::error, "record.damaged", {{"record", outbox_key(number)}});
-      const plugin::Mark mark{run_, std::exchange(*sent, number), number, /*is_repeat=*/true};
-      outcome->properties.emplace_back(plugin::kMarkProperty, mark.text());
-      outcome->follower = node;
-      io_.emit(std::move(*outcome));
-    });
-  }
-  const Position end = next == sizes_.end() ? latest_ : next->first - 1;
-  io_.defer([this, node, sent, end] {
-    resume(node, plugin::Mark{run_, *sent, end, /*is_repeat=*/true});
-  });
+  ++brokers_.at(node).repeats;
+  read_outbox(io_, after, kResultsPerRepeat,
+              [this, node, after, latest = s_.outbox.latest](const OutboxPage& page) {
+                Broker* broker = lookup(brokers_, node);
+                if (broker == nullptr) return;
+                broker->repeats = std::max(0, broker->repeats - 1);
+                if (!page.is_complete && page.records.empty()) return;
+                Position sent = after;
+                for (const OutboxPage::Record& record : page.records) {
+                  for (const OutboxEntry& entry : record.entries) {
+                    Publish outcome = entry.message;
+                    fit_into_packet(outcome, broker->report.max_packet_bytes);
+                    const plugin::Mark mark{run_, std::exchange(sent, entry.number), entry.number,
+                                            /*is_repeat=*/true};
+                    outcome.properties.emplace_back(plugin::kMarkProperty, mark.text());
+                    outcome.follower = node;
+                    io_.emit(std::move(outcome));
+                  }
+                }
+                const Position end = page.is_complete ? latest : page.records.back().number;
+                resume(node, plugin::Mark{run_, sent, std::max(sent, end), /*is_repeat=*/true});
+              });
 }
 
 // A subscriber that no broker reports may still return, to a broker that has lost its session.
@@ -174,49 +188,53 @@ void Outbox::forget_absent() {
       if (plugin::Session* one = lookup(subscribers_, reported.id)) one->seen_day = today;
     }
   }
-  std::erase_if(subscribers_, [&](const auto& one) {
-    return today - one.second.seen_day > plugin::kSessionDays;
-  });
-  while (subscribers_.size() > 3 * plugin::kMaxSessions) {
-    subscribers_.erase(std::ranges::min_element(
-        subscribers_, {}, [](const auto& one) { return one.second.seen_day; }));
+  std::vector<std::string> expired;
+  for (const auto& [id, one] : subscribers_) {
+    if (today - one.seen_day > (one.may_be_transient ? 1 : plugin::kSessionDays))
+      expired.push_back(id);
   }
+  for (const std::string& id : expired) forget(id, "it was away for over a week");
   std::erase_if(overtaken_, [&](const std::string& key) { return !subscribers_.contains(key); });
 }
 
-// What is repeated must fit into a subscriber's queue at the broker.
-void Outbox::trim(store::Batch& batch) {
-  std::int64_t max_results = kMaxOutboxResults;
-  std::int64_t max_bytes = s_.control.nodes.empty() ? kMaxOutboxBytes : kMaxReplicatedOutboxBytes;
-  for (const auto& [node, broker] : brokers_) {
-    max_results = std::min(max_results, broker.report.max_messages / 10 * 9);
-    max_bytes = std::min(max_bytes, broker.report.max_bytes / 4 * 3);
+void Outbox::note_overtaken(Position deleted) {
+  for (const auto& [id, one] : subscribers_) {
+    if (one.acknowledged >= deleted || !overtaken_.insert(id).second) continue;
+    io_.log(Log::Level::warn, "outbox.overflowed", {{"subscriber", id}});
+    notices_.push_back({.kind = Notice::Kind::results_lost,
+                        .job = {},
+                        .what = fmt::format("The oldest results for '{}' were deleted, because "
+                                            "the hub's disk is nearly full",
+                                            id.substr(0, kShownIdBytes))});
   }
-  Position unneeded = latest_;
-  for (const auto& [key, one] : subscribers_) unneeded = std::min(unneeded, one.acknowledged);
-  Position deleted = 0;
-  while (!sizes_.empty() && (sizes_.begin()->first <= unneeded ||
-                             std::ssize(sizes_) > max_results || bytes_ > max_bytes)) {
-    deleted = sizes_.begin()->first;
-    bytes_ -= sizes_.extract(deleted).mapped();
-    batch.deletes.push_back(outbox_key(deleted));
-  }
-  for (const auto& [key, one] : subscribers_) {
-    if (one.acknowledged < deleted && overtaken_.insert(key).second)
-      io_.log(Log::Level::warn, "outbox.overflowed", {{"subscriber", one.id}});
-  }
+}
+
+// With many subscribers, their positions are written less often, which only causes more repeats.
+void Outbox::save_subscribers() {
+  constexpr std::int64_t kBytesPerMillisecond = 16;
+  if (s_.now.steady < next_save_) return;
+  std::vector<plugin::Session> current;
+  current.reserve(subscribers_.size());
+  for (const auto& [key, one] : subscribers_) current.push_back(one);
+  if (std::exchange(saved_, current) == current) return;
+  Blob record = Blob::of(plugin::encode(current));
+  next_save_ = s_.now.steady + Milliseconds(std::ssize(record.bytes()) / kBytesPerMillisecond);
+  io_.put(kSubscribers, std::move(record));
 }
 
 void Outbox::update_health() {
   BrokerHealth health{.has_plugin = brokers_.contains(""),
                       .keeps_sessions = brokers_.contains(""),
                       .subscribers = std::ssize(subscribers_),
-                      .results_kept = std::ssize(sizes_),
+                      .results_kept = s_.outbox.count,
                       .messages_dropped = brokers_.contains("") ? 0 : foreign_drops_};
   for (const auto& [node, broker] : brokers_) {
     health.keeps_sessions = health.keeps_sessions && broker.report.keeps_sessions;
     health.images_refused += broker.report.images_refused;
     health.messages_dropped += broker.report.messages_dropped;
+    if (broker.report.spool_problem.empty()) continue;
+    health.spool_problem =
+        "the broker" + (node.empty() ? "" : " of " + node) + ": " + broker.report.spool_problem;
   }
   if (health.has_plugin) health.access = brokers_.at("").report.access;
   health.overtaken.assign(overtaken_.begin(), overtaken_.end());
@@ -225,27 +243,19 @@ void Outbox::update_health() {
 
 void Outbox::tick() {
   for (auto& [node, broker] : brokers_) {
-    // A plugin repeats its report while it waits, so each one is served only once.
-    const Position after = std::exchange(broker.report.wants_after, plugin::kUnknown);
-    const bool is_current = broker.report.run == run();
-    if (is_current && after != plugin::kUnknown) {
-      repeat(node, after);
-    } else if ((!is_current || broker.report.latest < latest_) &&
-               s_.now.steady - broker.resumed_at > 5 * kUpkeepPeriod) {
-      resume(node);  // The broker may have missed the last results.
-    }
+    // The broker may have missed the last results.
+    if ((broker.report.run != run() || broker.report.latest < s_.outbox.latest) &&
+        s_.now.steady - broker.resumed_at > 5 * kUpkeepPeriod)
+      resume(node);
   }
   if (s_.now.steady < next_upkeep_) return;
   next_upkeep_ = s_.now.steady + kUpkeepPeriod;
   forget_absent();
-  store::Batch batch;
-  trim(batch);
-  std::vector<plugin::Session> current;
-  current.reserve(subscribers_.size());
-  for (const auto& [key, one] : subscribers_) current.push_back(one);
-  if (std::exchange(saved_, current) != current)
-    batch.puts.emplace_back(kSubscribers, Blob::of(plugin::encode(current)));
-  if (!batch.empty()) io_.persist(std::move(batch));
+  note_overtaken(s_.outbox.overflowed);
+  save_subscribers();
+  Position unneeded = s_.outbox.latest;
+  for (const auto& [key, one] : subscribers_) unneeded = std::min(unneeded, one.acknowledged);
+  log_.trim(unneeded);
   update_health();
 }
 

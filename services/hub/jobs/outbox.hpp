@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/cluster/messaging/broker_plugin.hpp"
-#include "services/hub/state/state.hpp"
+#include "services/hub/jobs/result_log.hpp"
 
 namespace hyps::hub {
 
@@ -11,11 +11,14 @@ class Outbox : Rules {
  public:
   using Position = bus::plugin::Position;
 
-  explicit Outbox(State& state) : Rules(state), health_(state.broker), random_(state.random) {}
+  explicit Outbox(State& state)
+      : Rules(state), health_(state.broker), random_(state.random), log_(state) {}
 
-  void restore(std::map<Position, std::int64_t> sizes, std::string_view subscribers);
-  // Stores and marks an outcome that is about to be published, if a subscriber is owed it.
-  void keep(Publish& outcome);
+  void restore(const OutboxExtent& extent, std::string_view subscribers);
+  [[nodiscard]] bool has_subscribers() const { return !subscribers_.empty(); }
+  // Adds an outcome to the batch, if a subscriber is owed it. The message must bear the mark.
+  std::optional<bus::plugin::Mark> keep(const Publish& outcome, std::uint64_t sequence,
+                                        store::Batch& batch);
   void on_report(const BrokerReported& event);
   void on_drop_count(std::string_view count);  // From a broker without the plugin.
   void tick();
@@ -24,28 +27,32 @@ class Outbox : Rules {
   struct Broker {
     bus::plugin::Report report;
     Milliseconds resumed_at{0};
+    int repeats = 0;  // They are being read.
   };
 
   std::int64_t run();
+  static const bus::plugin::Session* find_reported(const Broker& broker, const std::string& id);
   Position track(const bus::plugin::Session& reported, bool is_current);
+  // With a reason, it is an incident.
+  void forget(const std::string& id, const char* why);
   void resume(const std::string& node, std::optional<bus::plugin::Mark> mark = {});
   void repeat(const std::string& node, Position after);
   void forget_absent();
-  void trim(store::Batch& batch);
+  void note_overtaken(Position deleted);
+  void save_subscribers();
   void update_health();
 
   BrokerHealth& health_;
   Random& random_;
+  ResultLog log_;
   std::int64_t run_ = 0;
-  Position latest_ = 0;
-  std::map<Position, std::int64_t> sizes_;
-  std::int64_t bytes_ = 0;
-  std::map<std::string, bus::plugin::Session> subscribers_;  // By their keys, like the next.
+  std::map<std::string, bus::plugin::Session> subscribers_;  // By client ID.
   std::set<std::string> overtaken_;
   std::vector<bus::plugin::Session> saved_;
   std::map<std::string, Broker> brokers_;  // By BrokerReported::node.
   std::int64_t foreign_drops_ = 0;
   Milliseconds next_upkeep_{0};
+  Milliseconds next_save_{0};
 };
 
 }  // namespace hyps::hub

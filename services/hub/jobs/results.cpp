@@ -8,6 +8,8 @@
 #include "common/cluster/messaging/topics.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/hub/jobs/short_result.hpp"
+#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 
@@ -23,6 +25,15 @@ json header_of(const JobSummary& job, protocol::JobState state) {
   if (!job.is_durable) header["durability"] = "none";
   if (job.ended != 0) header["sequence"] = job.ended;
   return header;
+}
+
+Publish outcome_for(const JobSummary& job, std::string outcome, const Asker& asker) {
+  return {
+      .topic = asker.response_topic.empty() ? bus::output_topic(job.model) : asker.response_topic,
+      .payload = std::move(outcome),
+      .correlation = asker.correlation,
+      .may_wait = job.state == JobState::superseded,
+      .is_outcome = true};
 }
 
 }  // namespace
@@ -123,52 +134,103 @@ void Publisher::publish_event(const JobSummary& job, const TimelineEvent& event)
 void Publisher::add(Finished job) {
   const JobId id = job.summary.id;
   const bool is_frame = job.summary.keeps_newest;
+  if (job.summary.is_durable) {
+    // The result moves from the record to the outbox in one write. The job's marker is deleted
+    // later, so a power cut cannot lose both.
+    store::Batch batch;
+    job.summary.outbox_number = keep(job, batch);
+    if (job.is_unsaved || job.summary.outbox_number != 0)
+      batch.puts.emplace_back(job_key(id), encode_job(job));
+    if (!batch.empty()) io_.persist(std::move(batch));
+  }
   finished_.add(std::move(job), /*is_announced=*/false, s_.now.steady);
   // An older frame may still be unpublished, after a restart or if the bus was full.
   is_frame ? publish_pending() : publish_to_all(id);
   due_.prune = true;
 }
 
-void Publisher::publish(const JobSummary& job, const std::string& outcome, const Asker& asker) {
-  Publish message{
-      .topic = asker.response_topic.empty() ? bus::output_topic(job.model) : asker.response_topic,
-      .payload = outcome,
-      .correlation = asker.correlation,
-      .may_wait = job.state == JobState::superseded,
-      .is_outcome = true};
+void Publisher::send(const JobSummary& job, Publish message) {
   if (is_finished(job.state)) {  // A refused image has no job.
     message.answer_of = job.id;
     finished_.begin_message(job.id);
   }
-  if (job.is_durable) outbox_.keep(message);
   io_.emit(std::move(message));
 }
 
-void Publisher::publish_short(const JobSummary& job, const std::string& outcome) {
+void Publisher::keep_and_send(const JobSummary& job, Publish message) {
+  store::Batch batch;
+  if (const auto mark = job.is_durable ? outbox_.keep(message, 0, batch) : std::nullopt) {
+    message.properties.emplace_back(bus::plugin::kMarkProperty, mark->text());
+    io_.persist(std::move(batch));
+  }
+  send(job, std::move(message));
+}
+
+void Publisher::publish(const JobSummary& job, const std::string& outcome, const Asker& asker) {
+  keep_and_send(job, outcome_for(job, outcome, asker));
+}
+
+std::optional<Publish> Publisher::short_form(const JobSummary& job,
+                                             const std::string& outcome) const {
   const auto* model = s_.models.find(job.model);
-  if (model == nullptr || !model->spec.short_results) return;
+  if (model == nullptr || !model->spec.short_results) return std::nullopt;
   const std::string topic = bus::short_output_topic(job.model);
-  publish(job, short_result(outcome, topic), {topic, {}});
+  return outcome_for(job, short_result(outcome, topic), {topic, {}});
 }
 
 void Publisher::publish_refusal(const JobSummary& job, const Failure& why, const Asker& asker) {
   const std::string outcome = failure_text(job, protocol::JobState::refused, why);
   publish(job, outcome, asker);
-  if (asker.response_topic.empty()) publish_short(job, outcome);
+  if (!asker.response_topic.empty()) return;
+  if (auto message = short_form(job, outcome)) keep_and_send(job, std::move(*message));
 }
 
-void Publisher::publish_to_all(const JobId& id) {
-  finished_.mark_published(id);
-  const Finished& job = finished_.at(id);
+// The first message is for the model's output topic.
+std::vector<Publish> Publisher::messages_of(const Finished& job) const {
   Asker subscribers;
   for (const Asker& asker : job.askers) {
     if (asker.response_topic.empty()) subscribers = asker;
   }
-  publish(job.summary, job.answer, subscribers);
-  publish_short(job.summary, job.answer);
+  std::vector<Publish> messages;
+  messages.push_back(outcome_for(job.summary, job.answer, subscribers));
+  if (auto message = short_form(job.summary, job.answer)) messages.push_back(std::move(*message));
   for (const Asker& asker : job.askers) {
     // A job that an earlier release accepted may name a topic that is reserved now.
-    if (is_answer_topic(s_.config, asker.response_topic)) publish(job.summary, job.answer, asker);
+    if (is_answer_topic(s_.config, asker.response_topic))
+      messages.push_back(outcome_for(job.summary, job.answer, asker));
+  }
+  return messages;
+}
+
+std::int64_t Publisher::keep(Finished& job, store::Batch& batch) {
+  job.marks.emplace();
+  if (!outbox_.has_subscribers()) return 0;
+  std::int64_t first = 0;
+  std::uint64_t sequence = job.summary.ended;
+  for (const Publish& message : messages_of(job)) {
+    if (const auto mark = outbox_.keep(message, sequence, batch)) {
+      job.marks->emplace_back(Asker{message.topic, message.correlation}, mark->text());
+      if (sequence != 0) first = mark->number;
+    }
+    sequence = 0;
+  }
+  return first;
+}
+
+// A retry bears the same marks. After a restart, a result that is in the outbox needs none.
+void Publisher::publish_to_all(const JobId& id) {
+  Finished& job = finished_.mark_published(id);
+  if (!job.marks && job.summary.is_durable && job.summary.outbox_number == 0) {
+    store::Batch batch;
+    keep(job, batch);
+    if (!batch.empty()) io_.persist(std::move(batch));
+  }
+  for (Publish& message : messages_of(job)) {
+    for (const auto& [addressee, mark] : job.marks.value_or(Finished::Marks())) {
+      if (addressee == Asker{message.topic, message.correlation})
+        message.properties = {{bus::plugin::kMarkProperty, mark}};
+    }
+    send(job.summary, std::move(message));
   }
 }
 

@@ -40,7 +40,13 @@ class Publisher : Rules {
   void tick();
 
  private:
-  void publish_short(const JobSummary& job, const std::string& outcome);
+  [[nodiscard]] std::optional<Publish> short_form(const JobSummary& job,
+                                                  const std::string& outcome) const;
+  [[nodiscard]] std::vector<Publish> messages_of(const Finished& job) const;
+  // Returns the number of the first message in the outbox, or 0.
+  std::int64_t keep(Finished& job, store::Batch& batch);
+  void keep_and_send(const JobSummary& job, Publish message);
+  void send(const JobSummary& job, Publish message);
   void publish_to_all(const JobId& id);
   void publish_pending();
 

@@ -27,6 +27,11 @@ std::int64_t FairQueue::size_of(const std::string& source) const {
   return size;
 }
 
+std::int64_t FairQueue::size_of(const Sender& sender) const {
+  const auto queued = sources_.find(sender);
+  return queued == sources_.end() ? 0 : std::ssize(queued->second.places);
+}
+
 std::optional<std::uint64_t> FairQueue::next(const std::function<bool(std::uint64_t)>& can_start) {
   for (const auto& [turn, source] : rotation_) {
     const auto place = std::find_if(source->places.begin(), source->places.end(), can_start);

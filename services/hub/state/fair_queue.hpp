@@ -24,6 +24,7 @@ class FairQueue {
   // Does nothing if the job is not queued.
   void remove(const Sender& sender, std::uint64_t place);
   [[nodiscard]] std::int64_t size_of(const std::string& source) const;
+  [[nodiscard]] std::int64_t size_of(const Sender& sender) const;
   [[nodiscard]] std::int64_t sources() const { return std::ssize(sources_); }
 
   // Returns the next job that can start and moves its source to the end of the rotation. The job

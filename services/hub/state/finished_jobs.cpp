@@ -43,6 +43,7 @@ void FinishedJobs::add(Finished job, bool is_announced, Milliseconds now) {
     volatile_jobs_.insert(place);
     volatile_record_bytes_ += bytes_of(job);
   }
+  if (job.summary.outbox_number != 0) entries_.insert(job.summary.outbox_number);
   if (!is_announced) unannounced_.insert(place.second);
   rows_.insert_or_assign(place.second, std::move(job));
 }
@@ -60,6 +61,8 @@ void FinishedJobs::remove(const JobId& id) {
   const auto node = rows_.extract(id);
   const JobSummary& job = node.mapped().summary;
   kept_.at(slot_of(job.state)).jobs.erase({job.ended, job.id});
+  entries_.erase(job.outbox_number);
+  note_orphaned_entry(job.outbox_number);
   if (job.is_durable) return;
   volatile_jobs_.erase({job.ended, job.id});
   volatile_record_bytes_ -= bytes_of(node.mapped());
@@ -82,6 +85,7 @@ std::vector<JobId> FinishedJobs::take_announced() {
     Finished& job = rows_.at(id);
     if (job.under_way > 0) return false;
     job.askers.clear();
+    job.marks.reset();
     if (job.summary.is_durable) std::string().swap(job.answer);  // Assigning keeps the buffer.
     announced.push_back(id);
     return true;

@@ -16,11 +16,15 @@ namespace hyps::hub {
 // A durable job keeps its timeline only in the store, and its result and askers here only until the
 // broker has the result. A job without durability keeps its whole record here.
 struct Finished : JobRecord {
+  using Marks = std::vector<std::pair<Asker, std::string>>;
   Milliseconds since{0};
   bool has_feature_maps = true;  // of a failed job: its input
   std::int64_t feature_map_bytes = 0;
   bool published = false;
-  int under_way = 0;  // messages with it that the broker has not acknowledged
+  int under_way = 0;        // messages with it that the broker has not acknowledged
+  bool is_unsaved = false;  // Its record has changed since the outcome was written.
+  // The outbox's mark for each addressee. It is absent until the outbox has seen the result.
+  std::optional<Marks> marks = {};
 };
 
 // Finished jobs of one outcome, in the order of ending: what goes first is in front, so that a look
@@ -57,12 +61,24 @@ class FinishedJobs : public Table<JobId, Finished> {
   // The results in each of the last 120 whole seconds, oldest first.
   [[nodiscard]] std::vector<int> last_seconds(Milliseconds now) const;
 
+  // Whether a job's record refers to this entry of the outbox.
+  [[nodiscard]] bool needs_entry(std::int64_t number) const { return entries_.contains(number); }
+  // The entries whose jobs have been removed end with this one.
+  [[nodiscard]] std::int64_t last_orphaned_entry() const { return last_orphaned_entry_; }
+  void note_orphaned_entry(std::int64_t number) {
+    last_orphaned_entry_ = std::max(last_orphaned_entry_, number);
+  }
+
   void add(Finished job, bool is_announced, Milliseconds now);
   // Returns false if they were dropped before.
   bool drop_feature_maps(const JobId& id);
   void remove(const JobId& id);  // REQUIRES: its feature maps are dropped.
 
-  void mark_published(const JobId& id) { rows_.at(id).published = true; }
+  Finished& mark_published(const JobId& id) {
+    Finished& job = rows_.at(id);
+    job.published = true;
+    return job;
+  }
   // A message with the result is handed to the bus, and later acknowledged or refused.
   void begin_message(const JobId& id);
   void end_message(const JobId& id, bool is_sent);
@@ -77,6 +93,8 @@ class FinishedJobs : public Table<JobId, Finished> {
 
   std::array<Kept, 3> kept_;
   std::set<JobId> unannounced_;
+  std::set<std::int64_t> entries_;
+  std::int64_t last_orphaned_entry_ = 0;
   std::map<std::int64_t, Minute> minutes_;  // On the steady clock.
   std::map<std::int64_t, int> seconds_;
   std::int64_t bytes_ = 0;

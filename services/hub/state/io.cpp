@@ -81,6 +81,11 @@ void Io::read(std::string key, OnRead then, bool in_background) {
   emit(ReadRecord{next_token_++, std::move(key), in_background});
 }
 
+void Io::scan(ScanRecords range, OnScan then) {
+  if (scans_.empty()) emit(range);
+  scans_.emplace_back(std::move(range), std::move(then));
+}
+
 void Io::shrink(Blob image, std::size_t pixels, OnJpeg then) {
   on_jpeg_ = std::move(then);
   emit(ShrinkPicture{std::move(image), static_cast<std::int64_t>(pixels)});
@@ -112,6 +117,13 @@ void Io::complete(const Synced& event) {
 void Io::complete(const RecordRead& event) {
   const auto node = reads_.extract(event.token);
   if (!node.empty()) node.mapped()(event.value);
+}
+
+void Io::complete(const RecordsScanned& event) {
+  if (scans_.empty()) return;
+  scans_.front().second(event.page);
+  scans_.pop_front();
+  if (!scans_.empty()) emit(scans_.front().first);
 }
 
 void Io::complete(const PictureShrunk& event) {

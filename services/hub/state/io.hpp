@@ -1,6 +1,7 @@
 // Io: collects the core's effects, and calls back when the driver reports their completion.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -28,6 +29,7 @@ class Io {
   using OnStatus = std::function<void(const Status&)>;
   using OnWrite = std::function<void(const Persisted&)>;
   using OnRead = std::function<void(const Result<Blob>&)>;
+  using OnScan = std::function<void(const Result<ScannedRecords>&)>;
   using OnJpeg = std::function<void(const Result<std::string>&)>;
   using BuildBatch = std::function<std::optional<store::Batch>()>;
 
@@ -69,6 +71,8 @@ class Io {
     return completed_syncs_ + (syncing_.empty() ? 0 : 1) + (to_sync_.empty() ? 0 : 1);
   }
   void read(std::string key, OnRead then, bool in_background = false);
+  // A scan sees what the callbacks of earlier ones have written.
+  void scan(ScanRecords range, OnScan then);
   // Why the last write failed. It is empty once one succeeds, or some time after the last retry.
   [[nodiscard]] const std::string& write_problem() const { return write_problem_; }
   [[nodiscard]] std::size_t pending_retries() const { return retries_.size(); }
@@ -84,6 +88,7 @@ class Io {
   void complete(const Persisted& event);
   void complete(const Synced& event);
   void complete(const RecordRead& event);
+  void complete(const RecordsScanned& event);
   void complete(const PictureShrunk& event);
   void sample_disk(std::int64_t written, bool is_uploading) {
     disk_usage_.sample(written, is_uploading, now_.steady);
@@ -109,7 +114,8 @@ class Io {
   std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, OnWrite> writes_;
   std::map<std::uint64_t, OnRead> reads_;
-  std::vector<OnStatus> to_sync_;  // The next sync covers their writes.
+  std::deque<std::pair<ScanRecords, OnScan>> scans_;  // The first is running.
+  std::vector<OnStatus> to_sync_;                     // The next sync covers their writes.
   std::vector<OnStatus> syncing_;
   std::uint64_t completed_syncs_ = 0;
   std::vector<Retry> retries_;

@@ -98,9 +98,10 @@ struct JobSummary {
   ModelName model;
   PlanId plan;  // empty until it runs
   JobState state = JobState::accepting;
-  bool is_promised = true;     // its image and record are synced: who asks may hear of it
-  std::uint64_t sequence = 0;  // order of acceptance
-  std::uint64_t ended = 0;     // order of ending, by the same counter
+  bool is_promised = true;         // its image and record are synced: who asks may hear of it
+  std::uint64_t sequence = 0;      // order of acceptance
+  std::uint64_t ended = 0;         // order of ending, by the same counter
+  std::int64_t outbox_number = 0;  // Unless it is 0, the stored result is in the outbox.
   std::int64_t accepted_unix_ms = 0;
   std::int64_t finished_unix_ms = 0;
   std::int64_t latency_ms = 0;

@@ -6,6 +6,17 @@
 
 namespace hyps::hub {
 
+namespace {
+
+template <typename Matches>
+std::int64_t sum_of_lanes(const Lanes& lanes, std::int64_t DiskLane::*field, Matches matches) {
+  std::int64_t sum = 0;
+  for (const auto& [key, lane] : lanes) sum += matches(key) ? lane.*field : 0;
+  return sum;
+}
+
+}  // namespace
+
 const Job* JobTable::find(const JobId& id) const {
   const auto at = index_.find(id);
   return at == index_.end() ? nullptr : at->second;
@@ -36,9 +47,23 @@ std::vector<const Job*> JobTable::all() const {
   return {jobs.begin(), jobs.end()};
 }
 
+std::int64_t JobTable::count_in_memory(const DiskLane::Key& sender) const {
+  const Queue* queue = lookup(queues_, sender.first);
+  return queue == nullptr ? 0 : queue->order.size_of(sender.second);
+}
+
+std::int64_t JobTable::count_parked() const {
+  return sum_of_lanes(lanes_, &DiskLane::count, [](const DiskLane::Key&) { return true; });
+}
+
+std::int64_t JobTable::count_parked(const ModelName& model) const {
+  return sum_of_lanes(lanes_, &DiskLane::count,
+                      [&](const auto& key) { return key.first == model; });
+}
+
 JobCounts JobTable::count(const ModelName& model) const {
   const Queue* queue = lookup(queues_, model);
-  return {queue == nullptr ? 0 : std::ssize(queue->jobs) - queue->internal,
+  return {(queue == nullptr ? 0 : std::ssize(queue->jobs) - queue->internal) + count_parked(model),
           std::ranges::count_if(active_, [&](const auto& entry) {
             return entry.second.summary().model == model && !is_internal(entry.second.summary());
           })};
@@ -47,6 +72,9 @@ JobCounts JobTable::count(const ModelName& model) const {
 std::int64_t JobTable::count(const Line& source) const {
   const Queue* queue = lookup(queues_, source.first);
   return (queue == nullptr ? 0 : queue->order.size_of(source.second)) +
+         sum_of_lanes(
+             lanes_, &DiskLane::count,
+             [&](const auto& key) { return Line(key.first, key.second.first) == source; }) +
          std::ranges::count_if(
              active_, [&](const auto& entry) { return line_of(entry.second.summary()) == source; });
 }
@@ -93,7 +121,9 @@ std::int64_t JobTable::waiting_sources(const ModelName& model) const {
 
 std::int64_t JobTable::waiting_bytes(const ModelName& model) const {
   const Queue* queue = lookup(queues_, model);
-  return queue == nullptr ? 0 : queue->bytes;
+  return (queue == nullptr ? 0 : queue->bytes) +
+         sum_of_lanes(lanes_, &DiskLane::bytes,
+                      [&](const auto& key) { return key.first == model; });
 }
 
 Job* JobTable::next_waiting(const ModelName& model,

@@ -19,6 +19,21 @@ struct JobCounts {  // Internal jobs do not count.
   [[nodiscard]] std::int64_t total() const { return waiting + running; }
 };
 
+// The jobs of one sender that wait only on the disk (jobs/README.md, "Queues").
+struct DiskLane {
+  using Key = std::pair<ModelName, FairQueue::Sender>;
+  static constexpr const char* kShared = "*";  // In place of a source, for senders without a lane.
+
+  // Its records have the numbers from `head` to before `tail`. Cancelled jobs leave gaps.
+  std::uint64_t head = 0;
+  std::uint64_t tail = 0;
+  std::int64_t count = 0;
+  std::int64_t bytes = 0;
+  std::uint64_t last_sequence = 0;
+  JobId first_loaded = {};  // The next jobs are loaded when this one leaves the queue.
+};
+using Lanes = std::map<DiskLane::Key, DiskLane>;
+
 // Thousands of jobs may wait, so they are kept apart from the active (running or closing) ones, and
 // no round visits them all. A job keeps its address until it is removed.
 class JobTable {
@@ -55,6 +70,15 @@ class JobTable {
   // All jobs, for a loop that may end or move them.
   [[nodiscard]] std::vector<const Job*> all() const;
   std::vector<Job*> all();
+  [[nodiscard]] const Lanes& lanes() const { return lanes_; }
+  Lanes& lanes() { return lanes_; }
+  static DiskLane::Key sender_of(const Job& job) {
+    return {job.model(), {job.summary().source, job.client_}};
+  }
+  [[nodiscard]] std::int64_t count_in_memory(const DiskLane::Key& sender) const;
+  // The jobs in lanes. The two counts below and waiting_bytes() include them, but size() does not.
+  [[nodiscard]] std::int64_t count_parked() const;
+  [[nodiscard]] std::int64_t count_parked(const ModelName& model) const;
   [[nodiscard]] JobCounts count(const ModelName& model) const;
   [[nodiscard]] std::int64_t count(const Line& source) const;
   // The size of the images of jobs without durability.
@@ -101,6 +125,7 @@ class JobTable {
   TensorTable& tensors_;
   ByPlace active_;
   std::map<ModelName, Queue> queues_;
+  Lanes lanes_;
   std::map<JobId, Job*> index_;
   std::map<Line, JobId> newest_;
   std::set<JobId> unsaved_;

@@ -49,8 +49,9 @@ struct Notice {
     worker_lost,
     worker_wrong,  // In this job.
     weights_changed,
-    task_lost,  // The job has lost this worker's attempt.
-    refused,    // An image, which has no job.
+    task_lost,     // The job has lost this worker's attempt.
+    refused,       // An image, which has no job.
+    results_lost,  // For a subscriber.
   };
   Kind kind;
   JobId job;
@@ -76,8 +77,21 @@ struct BrokerHealth {
   std::int64_t images_refused = 0;
   std::int64_t messages_dropped = 0;
   std::vector<std::string> overtaken = {};  // Subscribers whose oldest results were deleted.
-  std::string access = {};                  // Whom its gate admits, or empty.
+  std::string spool_problem = {};
+  std::string access = {};  // Whom its gate admits, or empty.
   bool operator==(const BrokerHealth&) const = default;
+};
+
+// The part of the outbox that subscribers still need. It is stored with each change.
+struct OutboxExtent {
+  std::int64_t trimmed = 0;  // They need no entry up to this number.
+  std::int64_t latest = 0;
+  std::int64_t overflowed = 0;  // The latest entry that was deleted although it was needed.
+  std::int64_t count = 0;
+  std::int64_t bytes = 0;
+  // Control nodes pack old entries. This many follow the number `packed`.
+  std::int64_t packed = 0;
+  std::int64_t loose = 0;
 };
 
 // What a quarantined worker holds in order to be tested.
@@ -144,6 +158,7 @@ struct State {
   bus::Announcement control;                        // driver/core
   SessionChanged session;                           // driver/core
   BrokerHealth broker;                              // jobs/outbox
+  OutboxExtent outbox;                              // jobs/outbox
   std::vector<InvariantViolation> violations;       // driver/begin; they have restarted the hub.
 };
 

@@ -6,6 +6,7 @@
 #include "services/hub/storage/format_1.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/old_models.hpp"
+#include "services/hub/storage/parked_jobs.hpp"
 
 namespace hyps::hub {
 
@@ -38,6 +39,7 @@ Status convert_from_format_1(store::Store& store) {
   HYPS_CHECK(convert_records(store, kPlans, format_1::convert_plan));
   HYPS_CHECK(convert_records(store, kWorkers, format_1::convert_worker));
   HYPS_CHECK(convert_records(store, kJobs, format_1::convert_job));
+  HYPS_CHECK(park_backlog(store));
   HYPS_CHECK(store.write({{{kFormat, Blob::copy_of(kPresentFormat)}}, {}, {}}));
   return store.sync();
 }

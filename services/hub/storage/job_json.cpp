@@ -91,6 +91,7 @@ JobRecord job_from_json(const json& in) {
   summary.state = state_from_record(in.at("state").get<std::string>());
   summary.sequence = in.at("sequence").get<std::uint64_t>();
   summary.ended = in.value("ended", summary.sequence);  // of older records
+  summary.outbox_number = in.value("outbox", std::int64_t{0});
   summary.accepted_unix_ms = in.at("accepted").get<std::int64_t>();
   summary.finished_unix_ms = in.at("finished").get<std::int64_t>();
   summary.latency_ms = in.at("latency").get<std::int64_t>();
@@ -135,7 +136,8 @@ Blob encode_job(const JobRecord& job) {
   const JobSummary& summary = job.summary;
   JsonText out;
   out.open('{').key("accepted").add(summary.accepted_unix_ms);
-  out.key("answer").add(job.answer);
+  out.key("answer").add(summary.outbox_number == 0 ? std::string_view(job.answer)
+                                                   : std::string_view());
   out.key("askers").open('[');
   for (const auto& asker : job.askers) {
     out.open('[').add(asker.response_topic).add(to_hex(asker.correlation)).close(']');
@@ -158,6 +160,7 @@ Blob encode_job(const JobRecord& job) {
   out.key("model").add(summary.model.text);
   if (!summary.name.empty()) out.key("name").add(summary.name);
   out.key("next_event").add(job.next_event);
+  if (summary.outbox_number != 0) out.key("outbox").add(summary.outbox_number);
   if (summary.keeps_outputs) out.key("outputs").add("keep");
   out.key("partitions").add(summary.partitions);
   out.key("plan").add(summary.plan.text);

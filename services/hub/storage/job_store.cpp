@@ -6,6 +6,7 @@
 #include "common/plan/partition/bands.hpp"
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/outbox_records.hpp"
 #include "services/hub/storage/records.hpp"
 
 namespace hyps::hub {
@@ -76,7 +77,18 @@ void read_job(const State& s, Io& io, const JobId& id,
               const std::function<void(const Result<JobRecord>&)>& then) {
   const Finished* job = s.finished.find(id);
   if (job != nullptr && !job->summary.is_durable) return then(static_cast<const JobRecord&>(*job));
-  io.read(job_key(id), [then](const Result<Blob>& record) { then(decode_job(record)); });
+  io.read(job_key(id), [&io, then](const Result<Blob>& record) {
+    Result<JobRecord> stored = decode_job(record);
+    const std::int64_t number = stored ? stored->summary.outbox_number : 0;
+    if (number == 0) return then(stored);
+    io.read(outbox_key(number),
+            [then, number, whole = std::move(*stored)](const Result<Blob>& result) mutable {
+              auto entry = decode_outbox_entry(number, result);
+              if (!entry) return then(entry.error());
+              whole.answer = std::move(entry->message.payload);
+              then(std::move(whole));
+            });
+  });
 }
 
 void read_tensor(const State& s, Io& io, const JobId& id, const std::string& name,
@@ -295,10 +307,14 @@ Finished JobStore::finish(Job& job) {
   finished.feature_map_bytes = kept_bytes;
   tensors_.remove(summary.id);
   for (const Tensor& tensor : in_memory) tensors_.put(summary.id, tensor);
-  if (set_latency(finished, latency_ms, s_.now.unix_ms) && summary.is_durable) {
-    io_.put(job_key(summary.id), encode_job(finished));
-  }
+  finished.is_unsaved = set_latency(finished, latency_ms, s_.now.unix_ms);
   return finished;
+}
+
+void JobStore::evict(Job& job) {
+  const JobId id = job.id();
+  jobs_.remove(job);
+  tensors_.remove(id);
 }
 
 void JobStore::forget(Job& job) {
@@ -327,6 +343,14 @@ void JobStore::delete_tensors(const JobSummary& job) {
 
 void JobStore::delete_record(const JobSummary& job) {
   if (!job.is_durable) return;
+  // Otherwise, the outbox deletes the result once its subscribers have it.
+  if (job.outbox_number != 0 && job.outbox_number <= s_.outbox.trimmed) {
+    io_.persist_until_done(
+        [key = outbox_key(job.outbox_number)] {
+          return store::Batch{{}, {key}, {}};
+        },
+        [] {});
+  }
   garbage_.records.insert(job.id);
   new_garbage_.records.insert(job.id);
 }

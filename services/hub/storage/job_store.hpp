@@ -43,8 +43,11 @@ class JobStore : Rules {
                std::vector<protocol::TaskKey> marked = {});
   // The replicas agree with the output that was used, so its marker is deleted.
   void confirm(const protocol::TaskKey& task);
-  // Destroys a job whose outcome is written. Its latency then includes the wait for the disk.
+  // Destroys a job whose outcome is written. Its latency then includes the wait for the disk,
+  // so the caller must write the record again.
   Finished finish(Job& job);
+  // Destroys a job that has only its image, and leaves its records to the caller.
+  void evict(Job& job);
   // Destroys a job without an outcome, and deletes what was written of it.
   void forget(Job& job);
 

@@ -6,6 +6,8 @@
 #include "common/base/json.hpp"
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/outbox_records.hpp"
+#include "services/hub/storage/parked_jobs.hpp"
 #include "services/hub/storage/records.hpp"
 
 namespace hyps::hub {
@@ -131,6 +133,11 @@ Status read_jobs(const Store& store, Restored& out) {
     HYPS_TRY(JobRecord job, decode_job_at_start(r));
     const bool finished = is_finished(job.summary.state);
     if (finished && !out.unannounced.contains(job.summary.id)) std::string().swap(job.answer);
+    if (const std::int64_t number = job.summary.outbox_number;
+        number != 0 && out.unannounced.contains(job.summary.id)) {
+      HYPS_TRY(OutboxEntry entry, decode_outbox_entry(number, store.get(outbox_key(number))));
+      job.answer = std::move(entry.message.payload);
+    }
     out.jobs.push_back(std::move(job));
     return {};
   }));
@@ -164,10 +171,13 @@ Result<Restored> read_records(const Store& store) {
   HYPS_CHECK(read_texts(store, kRetainedInputs, out, out.retained_inputs));
   HYPS_CHECK(read_texts(store, kCameraEvents, out, out.camera_events));
   HYPS_CHECK(read_texts(store, kCounts, out, out.counts));
-  HYPS_CHECK(each_record(store, kOutbox, out, [&](const std::string& number, const Blob& result) {
-    out.outbox[std::strtoll(number.c_str(), nullptr, 10)] = std::ssize(result.bytes());
-    return Status();
+  HYPS_CHECK(read_texts(store, kInputStreams, out, out.input_streams));
+  HYPS_CHECK(each_record(store, kLanes, out, [&](const std::string&, const Blob& r) -> Status {
+    HYPS_TRY(auto lane, decode_lane(r));
+    out.lanes.insert(std::move(lane));
+    return {};
   }));
+  HYPS_TRY(out.outbox, read_outbox_extent(store));
   if (const auto subscribers = store.get(kSubscribers)) out.subscribers = subscribers->text();
   if (const auto incidents = store.get(kIncidents)) out.incidents = incidents->text();
   if (const auto devices = store.get(kDevices)) out.devices = devices->text();

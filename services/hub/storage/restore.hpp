@@ -9,9 +9,7 @@
 
 #include "common/cluster/store/store.hpp"
 #include "common/cluster/voting/reputation.hpp"
-#include "services/hub/state/file_store.hpp"
-#include "services/hub/state/invariant.hpp"
-#include "services/hub/state/model_catalog.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
@@ -36,7 +34,9 @@ struct Restored {
   std::map<std::string, std::string> retained_inputs;
   std::map<std::string, std::string> camera_events;
   std::map<std::string, std::string> counts;
-  std::map<std::int64_t, std::int64_t> outbox;  // The size of each result, by its number.
+  Lanes lanes;
+  std::map<std::string, std::string> input_streams;
+  OutboxExtent outbox;
   std::string subscribers;
   std::string incidents;
   std::string devices;

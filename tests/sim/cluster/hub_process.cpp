@@ -113,6 +113,7 @@ class HubProcess::Session final : public bus::Session {
     if (queue_.reader == this) queue_.filters.erase(filter);
   }
   void publish(bus::Message /*message*/) override {}  // The simulated broker has no plugin.
+  void watch(const std::string& /*filter*/) override {}
   void acknowledge() override {
     hub_.may_die();
     for (; unacknowledged_ > 0 && queue_.reader == this; --unacknowledged_)

@@ -6,29 +6,43 @@ namespace hyps::broker {
 namespace {
 
 constexpr std::int64_t kMegabyte = 1 << 20;
-const Client kHubsSession{"inputs", "hub", &kMegabyte};
+const Client kHubsSession{bus::kInputSession, "hub", &kMegabyte};
 
 Options limits(std::int64_t memory_mb) {
-  return {.input_session = "inputs",
+  return {.has_sessions = true,
           .memory_bytes = memory_mb * kMegabyte,
           .max_queued_bytes = 32 * kMegabyte,
-          .max_queued_messages = 100,
-          .max_inflight_bytes = 8 * kMegabyte};
+          .max_queued_messages = 50};
 }
 
 bus::Message image_of(std::int64_t bytes, const char* topic = "hyps/net/input") {
   return {topic, Blob::of(std::string(static_cast<std::size_t>(bytes), 'x'))};
 }
 
+bool reaches(Router& router, const Client& client, const bus::Message& message) {
+  return router.may_read(client, message.topic, message.payload.text());
+}
+
 int count_admitted(Router& router, const bus::Message& image, int images) {
   for (int admitted = 0; admitted < images; ++admitted) {
     router.on_message({"camera"}, image);
-    if (!router.may_read(kHubsSession, image.topic, image.payload.text())) return admitted;
+    if (!reaches(router, {"watcher"}, image)) return admitted;
   }
   return images;
 }
 
-TEST(Routing, ImagesAreAdmittedWhileTheQueueAndTheMemoryHoldThem) {
+void send_taken(Router& router, const bus::plugin::Taken& taken,
+                const Client& from = kHubsSession) {
+  router.on_message(from, {bus::plugin::kTakenTopic, Blob::of(bus::plugin::encode(taken))});
+}
+
+// The probe for a new reader does not count.
+std::ptrdiff_t count_deliveries(Router& router) {
+  return std::ranges::count_if(router.tick({}, 0, true).deliveries,
+                               [](const bus::Message& one) { return !one.payload.empty(); });
+}
+
+TEST(Routing, WithoutADiskImagesAreAdmittedWhileTheQueueAndTheMemoryHoldThem) {
   const auto admitted = [](std::int64_t memory_mb, std::int64_t bytes) {
     Router router(limits(memory_mb), {});
     return count_admitted(router, image_of(bytes), 60);
@@ -36,50 +50,74 @@ TEST(Routing, ImagesAreAdmittedWhileTheQueueAndTheMemoryHoldThem) {
   EXPECT_EQ(admitted(96, 100), 50);
   EXPECT_EQ(admitted(96, 3 * kMegabyte), 10);
   EXPECT_EQ(admitted(96, 16 * kMegabyte), 1);
-  EXPECT_EQ(admitted(59, 3 * kMegabyte), 5);
+  EXPECT_EQ(admitted(59, 3 * kMegabyte), 8);
   EXPECT_EQ(admitted(59, 16 * kMegabyte), 0);
 }
 
 TEST(Routing, TheQueuesOfOtherClientsCountTowardsTheMemory) {
   Router router(limits(96), {});
-  for (int second = 0; second < 3; ++second) {
-    router.may_read({kStatisticsClient}, kUptimeTopic, "1");
-    router.may_read({kStatisticsClient}, kStoredBytesTopic, "33000000");
-    router.tick({}, 0, true);
-  }
+  router.may_read({kStatisticsClient}, kStoredBytesTopic, "33000000");
   EXPECT_EQ(count_admitted(router, image_of(16 * kMegabyte), 1), 0);
   EXPECT_EQ(count_admitted(router, image_of(3 * kMegabyte), 1), 1);
 }
 
 TEST(Routing, WhatTheHubHasTakenMakesSpaceAndFramesNeedNone) {
   Router router(limits(96), {});
-  router.on_unsubscribe(kHubsSession, bus::kAllInputs);
-  router.on_subscribe(kHubsSession, "hyps/net/input/#", 1);
+  send_taken(router, {7, {}, {true, "", {"frames"}}});
   EXPECT_EQ(count_admitted(router, image_of(1), 60), 50);
   EXPECT_EQ(count_admitted(router, image_of(1, "hyps/frames/input"), 60), 60);
-  for (const char* serial : {"9999", "x", "20"})
-    router.on_message(kHubsSession, {bus::plugin::kTakenTopic, Blob::copy_of(serial)});
+  EXPECT_EQ(count_deliveries(router), 26);
+  send_taken(router, {7, {1, 40}});  // It has not been sent.
+  send_taken(router, {7, {1, 25}}, {"mallory"});
+  send_taken(router, {7, {1, 20}});
   EXPECT_EQ(count_admitted(router, image_of(1), 60), 20);
 }
 
-TEST(Routing, ALargeImageAndThoseBehindItReachTheHubOnlyThroughAConnectedSession) {
+TEST(Routing, AQueuedImageReachesTheHubOnlyThroughTheFeedAtAnyQos) {
+  for (const int qos : {0, 1, 2}) {
+    Router router(limits(96), {});
+    const Client hub{"hub", "hub"};
+    router.on_message(hub, {bus::plugin::kResumeTopic, Blob::copy_of("{}")});
+    send_taken(router, {7});
+    const bus::Message image = image_of(10);
+    EXPECT_TRUE(router.on_message({"camera"}, image, qos).needs_queued_property);
+    if (qos == 2) router.on_message({"other"}, {"before/the/release", Blob::copy_of("x")});
+    EXPECT_FALSE(reaches(router, hub, image));
+    EXPECT_FALSE(reaches(router, kHubsSession, image));
+    EXPECT_TRUE(reaches(router, {"watcher"}, image));
+    EXPECT_EQ(count_deliveries(router), 1);
+  }
+}
+
+TEST(Routing, AnImageWithQos2CountsOnceIfItsPublisherMustRepeatIt) {
   Router router(limits(96), {});
-  const Client hub{"hub", "hub"};
-  router.on_message(hub, {bus::plugin::kResumeTopic, Blob::copy_of("{}")});
-  const auto route = [&](std::int64_t bytes) {
-    const bus::Message image = image_of(bytes);
-    const std::string serial = router.on_message({"camera"}, image);
-    EXPECT_TRUE(router.may_read(kHubsSession, image.topic, image.payload.text()));
-    return serial + (router.may_read(hub, image.topic, image.payload.text()) ? ", live" : "");
-  };
-  EXPECT_EQ(route(kMegabyte), "1, live");
-  router.on_message(kHubsSession, {bus::plugin::kTakenTopic, Blob::copy_of("1")});
-  EXPECT_EQ(route(kMegabyte), "2 only");
-  EXPECT_EQ(route(1), "3 only");
-  router.on_message(kHubsSession, {bus::plugin::kTakenTopic, Blob::copy_of("2")});
-  EXPECT_EQ(route(1), "4, live");
-  router.on_disconnect(kHubsSession);
-  EXPECT_EQ(route(kMegabyte), "5, live");
+  send_taken(router, {7});
+  const Client camera{"camera"};
+  const std::array copies{image_of(10), image_of(10), image_of(10)};
+  router.on_message(camera, copies[0], 2);
+  router.on_disconnect(camera);
+  router.on_message(camera, copies[1], 2);
+  EXPECT_EQ(count_deliveries(router), 1);
+  router.on_message(camera, copies[2], 2);
+  EXPECT_EQ(count_deliveries(router), 1);
+}
+
+TEST(Routing, FramesDoNotWaitForTheHubAndAFollowerGetsNewImagesToRefuse) {
+  Router router(limits(96), {{}, {true, "", {"frames"}}});
+  const bus::Message frame = image_of(1, "hyps/frames/input");
+  EXPECT_FALSE(router.on_message({"camera"}, frame).needs_queued_property);
+  EXPECT_FALSE(reaches(router, kHubsSession, frame));
+  send_taken(router, {});
+  const bus::Message image = image_of(1);
+  EXPECT_FALSE(router.on_message({"camera"}, image).needs_queued_property);
+  EXPECT_TRUE(reaches(router, kHubsSession, image));
+}
+
+TEST(Routing, ABrokerWithABridgeQueuesNothingUntilItHasSeenAHub) {
+  Router router({.has_outward_bridge = true}, {});
+  EXPECT_FALSE(router.on_message({"camera"}, image_of(1)).needs_queued_property);
+  send_taken(router, {7, {}, {true}});
+  EXPECT_TRUE(router.on_message({"camera"}, image_of(1)).needs_queued_property);
 }
 
 TEST(Routing, ARefusalNamesItsImageAndGoesToNoTopicOfTheCluster) {

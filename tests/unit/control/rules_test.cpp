@@ -133,13 +133,13 @@ TEST(Report, OnlyThreeVotersWithAllCopiesSurviveAFailure) {
   EXPECT_EQ(report_as_follower(full, "id-b", false).leader, "");
 }
 
-TEST(Cipher, RejectsAnotherSecretAndAnyChange) {
-  const Cipher cipher("secret");
+TEST(seal::SecretBox, RejectsAnotherSecretAndAnyChange) {
+  const seal::SecretBox cipher("secret");
   std::string message = cipher.encrypt("confidential");
   EXPECT_THAT(message, testing::Not(HasSubstr("confidential")));
   EXPECT_NE(message, cipher.encrypt("confidential"));
   EXPECT_EQ(*cipher.decrypt(message), "confidential");
-  EXPECT_FALSE(Cipher("other").decrypt(message));
+  EXPECT_FALSE(seal::SecretBox("other").decrypt(message));
   for (std::size_t i = 0; i < message.size(); ++i) {
     EXPECT_FALSE(cipher.decrypt(message.substr(0, i)));
     message[i] ^= 1;
@@ -157,7 +157,8 @@ TEST(Join, MalformedRequestsAreRefused) {
   bad.host = "host,a=https://other";
   for (const std::string& text :
        {std::string("[]"), std::string("{"), nlohmann::json(bad).dump()}) {
-    EXPECT_THAT(handle_join({}, Cipher("").encrypt(text), never), HasSubstr("the request to join"));
+    EXPECT_THAT(handle_join({}, seal::SecretBox("").encrypt(text), never),
+                HasSubstr("the request to join"));
   }
   EXPECT_THAT(handle_join({}, "", never), HasSubstr("same store_key_file"));
 }

@@ -4,6 +4,7 @@
 #include "common/base/random.hpp"
 #include "services/broker/router.hpp"
 #include "services/hub/jobs/short_result.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -21,7 +22,7 @@ class Subscribed : public testing::Test {
     run(3);
   }
   void start_broker() {
-    router.emplace(broker::Options{.max_queued_messages = max_queued}, saved);
+    router.emplace(options, saved);
     queue.clear();
     client.connection = nullptr;
     is_connected = false;
@@ -39,19 +40,20 @@ class Subscribed : public testing::Test {
   void route(const Publish& one) {
     const bus::Message message{
         .topic = one.topic, .payload = Blob::copy_of(one.payload), .properties = one.properties};
-    router->on_message({"hub"}, message);
+    const std::int64_t routing = router->on_message({"hub"}, message).number;
     if (one.topic == kOutput && router->may_read(client, one.topic, message.payload.text()))
-      queue.push_back(nlohmann::json::parse(one.payload).at("job"));
+      queue.emplace_back(nlohmann::json::parse(one.payload), routing);
   }
   void run(int seconds) {
     for (int step = 0; step < 4 * seconds; ++step) {
       while (routed < w.published.size()) route(w.published[routed++]);
-      for (; is_connected && reads && !queue.empty(); queue.pop_front()) ++received[queue.front()];
-      const broker::Client statistics{broker::kStatisticsClient};
-      router->may_read(statistics, broker::kUptimeTopic, "1");
-      router->may_read(statistics, broker::kStoredTopic, std::to_string(queue.size()));
+      for (; is_connected && reads && !queue.empty(); queue.pop_front()) {
+        ++received[queue.front().first.at("job")];
+        states.push_back(queue.front().first.at("state"));
+        router->on_released(queue.front().second);
+      }
       auto effects = router->tick(w.now.steady, 1, /*keeps_sessions=*/true);
-      saved = effects.sessions.value_or(saved);
+      saved = effects.saved.value_or(saved);
       for (const bus::Message& message : effects.messages) report = message.payload;
       if (!effects.messages.empty()) w.step(BrokerReported{{}, report});
       w.advance(250);
@@ -63,6 +65,24 @@ class Subscribed : public testing::Test {
     while (count-- > 0) w.infer("j" + std::to_string(jobs++));
     w.settle();
   }
+  void keep_jobs(std::int64_t count) {
+    w.config.keep_finished_jobs = count;
+    w.crash_hub(SIZE_MAX);
+    w.start_hub();
+    w.step(BrokerReported{{}, report});
+    run(2);
+  }
+  std::vector<std::string> read_history() {
+    std::vector<std::string> ids;
+    for (nlohmann::json page{{"sequence", 0}, {"more", true}}; page.at("more");) {
+      w.step(UserQuery{{}, "reply", {}, bus::HistoryRequest{kNet, page.at("sequence").dump()}});
+      const auto reply =
+          std::ranges::find(w.published.rbegin(), w.published.rend(), "reply", &Publish::topic);
+      page = nlohmann::json::parse(reply->payload);
+      for (const auto& result : page.at("results")) ids.push_back(result.at("job"));
+    }
+    return ids;
+  }
   void cut_power() {
     w.crash_hub();
     start_broker();
@@ -70,15 +90,16 @@ class Subscribed : public testing::Test {
   }
 
   World w;
-  std::int64_t max_queued = 20'000;
+  broker::Options options;
   std::optional<broker::Router> router;
-  std::vector<bus::plugin::Session> saved;
+  broker::Saved saved;
   Blob report;
   std::deque<char> connections;
   broker::Client client{"sub"};
   bool is_connected = false;
   bool reads = true;
-  std::deque<std::string> queue;
+  std::deque<std::pair<nlohmann::json, std::int64_t>> queue;  // Each result, with its routing.
+  std::vector<std::string> states;
   std::map<std::string, int> received;
   std::size_t routed = 0;
   int jobs = 0;
@@ -115,17 +136,86 @@ TEST_F(Subscribed, AcknowledgedResultsAreNotRepeated) {
                           {"j0", 1}, {"j1", 1}, {"j2", 1}, {"j3", 1}, {"j4", 1}, {"j5", 1}}));
 }
 
-TEST_F(Subscribed, AFullOutboxKeepsTheLatestAndTheStatusSaysSo) {
-  max_queued = 10;
-  start_broker();
-  run(1);
-  compute(20);
-  run(3);
+TEST_F(Subscribed, AFullDiskKeepsTheLatestResultsAndThatIsAnIncident) {
+  w.config.disk_reserve_bytes = 2000;
+  keep_jobs(3);
+  disconnect();
+  compute(40);
+  const std::int64_t half = w.state().outbox.bytes / 2;
+  for (int step = 0; step < 3; ++step) {
+    w.step(BrokerReported{{}, report});
+    w.step(DiskFree{2000 + half, 1 << 30});
+    w.step(Tick{});
+  }
+  run(2);
   EXPECT_THAT(w.query("status")["advice"].dump(), testing::HasSubstr("such as 'sub'"));
+  EXPECT_THAT(w.query("incidents").dump(), testing::HasSubstr("results for 'sub' were deleted"));
   connect();
   run(4);
-  EXPECT_THAT(received.size(), testing::AllOf(testing::Ge(9U), testing::Le(10U)));
+  EXPECT_THAT(received.size(), testing::AllOf(testing::Ge(19U), testing::Le(21U)));
+  EXPECT_TRUE(received.contains("j39"));
   EXPECT_TRUE(w.state().broker.overtaken.empty());
+}
+
+TEST_F(Subscribed, OneStoredResultServesTheSessionTheHistoryAndItsJob) {
+  keep_jobs(3);
+  disconnect();
+  compute(150);
+  run(2);
+  EXPECT_EQ(w.disk.keys(kOutbox), 150U);
+  EXPECT_THAT(std::string(w.disk.now().get(job_key(JobId("j149")))->text()),
+              testing::HasSubstr(R"("answer":"")"));
+  ASSERT_TRUE(w.disk.sync().ok());
+  cut_power();
+  const std::vector<std::string> history = read_history();
+  EXPECT_EQ(history.size(), 150U);
+  EXPECT_EQ(std::set(history.begin(), history.end()).size(), 150U);
+  connect();
+  run(6);
+  EXPECT_EQ(received.size(), 150U);
+  EXPECT_EQ(w.disk.keys(kOutbox), 3U);
+  EXPECT_EQ(w.query("job", history.back())["answer"]["state"], "done");
+  keep_jobs(0);
+  EXPECT_EQ(w.disk.keys(kOutbox), 0U);
+}
+
+TEST_F(Subscribed, RetriesStoreAResultOnce) {
+  w.broker_acknowledges = false;
+  compute(1);
+  for (int retry = 0; retry < 5; ++retry) {
+    w.step(AnswerNotSent{JobId("j0")});
+    w.advance(50);
+  }
+  EXPECT_EQ(w.answers("j0").size(), 6U);
+  EXPECT_EQ(w.disk.keys(kOutbox), 1U);
+  run(1);
+  EXPECT_EQ(received["j0"], 1);
+}
+
+TEST_F(Subscribed, AnOversizedResultBlocksNoOther) {
+  options.max_packet_bytes = 200;
+  start_broker();
+  run(1);
+  compute(3);
+  routed = w.published.size();  // The broker has not taken them.
+  connect();
+  run(8);
+  EXPECT_THAT(states, testing::ElementsAre("failed", "failed", "failed"));
+}
+
+TEST_F(Subscribed, ControlNodesPackOldResults) {
+  keep_jobs(3);
+  disconnect();
+  for (int i = 0; i < 4200; ++i) w.step(UserInput{kNet, {}, "r" + std::to_string(i), {}, {}});
+  auto nodes = std::make_shared<bus::Announcement>();
+  nodes->nodes.resize(3);
+  w.step(ControlChanged{nodes});
+  run(2);
+  EXPECT_LT(w.disk.keys(kOutbox), 4096U);
+  connect();
+  run(15);
+  EXPECT_EQ(received.size(), 4200U);
+  EXPECT_EQ(w.disk.keys(kOutbox), 0U);
 }
 
 TEST(Backlog, AModelLeavesDiskSpaceAndMemoryToTheOthers) {

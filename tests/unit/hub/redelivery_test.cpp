@@ -17,8 +17,9 @@ class Redelivering : public testing::Test, public bus::Session {
   }
   void subscribe(const std::string& /*filter*/) override {}
   void unsubscribe(const std::string& /*filter*/) override {}
+  void watch(const std::string& /*filter*/) override {}
   void acknowledge() override { ++acknowledged; }
-  void publish(bus::Message message) override { published.push_back(std::move(message)); }
+  void publish(bus::Message /*message*/) override {}
 
   static bus::Message image(const char* text) { return {"hyps/net/input", Blob::copy_of(text)}; }
   static bus::Message claim(const char* text = kClaim) {
@@ -28,7 +29,6 @@ class Redelivering : public testing::Test, public bus::Session {
   World w;
   std::string taken;
   int acknowledged = 0;
-  std::vector<bus::Message> published;
   Redelivery inputs{w.state(), kClaim, [this](const Event& event) {
                       if (const auto* input = std::get_if<UserInput>(&event))
                         taken += input->payload.text();
@@ -49,23 +49,6 @@ TEST_F(Redelivering, ALiveCopyWithoutATwinSwallowsNoLaterImage) {
   inputs.tick();
   inputs.on_batch({image("a")});
   EXPECT_EQ(taken, "aba");
-}
-
-TEST_F(Redelivering, ThePluginsNumbersRemoveCopiesAndAreReportedBack) {
-  inputs.attach(*this);
-  inputs.on_session_connected();
-  inputs.on_batch({claim()});
-  inputs.end_round();
-  bus::Message large = image("a");
-  large.properties = {{bus::plugin::kSerialProperty, "7 only"}};
-  inputs.take_live(large);
-  EXPECT_EQ(taken, "");
-  inputs.on_batch({large, large});
-  inputs.end_round();
-  EXPECT_EQ(taken, "a");
-  ASSERT_EQ(published.size(), 2U);
-  EXPECT_EQ(published[0].payload.text(), "0");
-  EXPECT_EQ(published[1].payload.text(), "7");
 }
 
 TEST_F(Redelivering, TheBacklogComesFirstAndEachImageOnce) {

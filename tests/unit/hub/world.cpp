@@ -128,8 +128,8 @@ Rounds::Ports World::ports() {
           // Tests complete the other kinds of background work themselves.
           .aside =
               [this](std::string_view kind, std::function<Event()> work) {
-                const bool runs =
-                    kind == "read" || kind == "parts" || (kind == "sync" && disk_syncs);
+                const bool runs = kind == "read" || kind == "scan" || kind == "parts" ||
+                                  (kind == "sync" && disk_syncs);
                 if (runs) background_.push_back(std::move(work));
               },
           .log = [this](const Log& line) { logs.push_back(line); },
@@ -161,6 +161,7 @@ void World::before(const Effect& effect) {
 }
 
 void World::after(const Event& /*event*/, bool /*had_effects*/) {
+  if (!checks_each_step) return;
   if (std::string broken = broken_invariant(state()); !broken.empty()) violations.push_back(broken);
 }
 

@@ -111,7 +111,8 @@ class World : bus::Outlet, Rounds::Witness {
 
   Config config = counted_config();
   partition::Plan plan = diamond_plan();
-  bool disk_syncs = true;  // If false, the test completes each Sync itself.
+  bool disk_syncs = true;        // If false, the test completes each Sync itself.
+  bool checks_each_step = true;  // Checking the invariants takes long with thousands of jobs.
   bool voter_alive = true;
   bool broker_acknowledges = true;        // answers
   std::vector<std::string> asked_voters;  // one entry a ballot

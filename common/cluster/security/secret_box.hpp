@@ -1,4 +1,4 @@
-// Authenticated encryption of the ledger's entries and of join messages.
+// Authenticated encryption with a shared secret.
 #pragma once
 
 #include <string>
@@ -6,11 +6,11 @@
 
 #include "common/base/result.hpp"
 
-namespace hyps::control {
+namespace hyps::seal {
 
-class Cipher {
+class SecretBox {
  public:
-  explicit Cipher(std::string_view secret);
+  explicit SecretBox(std::string_view secret);
 
   // The same name always gives the same pseudonym.
   [[nodiscard]] std::string pseudonym(std::string_view name) const;
@@ -23,4 +23,4 @@ class Cipher {
   std::string value_key_;
 };
 
-}  // namespace hyps::control
+}  // namespace hyps::seal
