@@ -95,10 +95,11 @@ void CameraEvents::erase_if(const std::function<bool(const EventIndex::Entry&)>&
   for (const EventIndex::Entry& entry : index_.entries()) {
     if (!matches(entry)) continue;
     sequences.insert(entry.sequence);
-    visits.insert(entry.visit);
+    if (!entry.is_outage) visits.insert(entry.visit);
   }
   const std::string text = dump({{"deleted", visits.size()}});
-  if (visits.empty()) return reply(text);
+  if (sequences.empty()) return reply(text);
+  erasing_.insert(sequences.begin(), sequences.end());
   const std::uint64_t counted = std::max(counted_sequence_, counts_.stored_through());
   store::Batch batch = counts_.begin_early_write(counted);
   for (const std::uint64_t sequence : sequences)
@@ -106,6 +107,7 @@ void CameraEvents::erase_if(const std::function<bool(const EventIndex::Entry&)>&
                          {camera_event_key(sequence), event_picture_key(sequence)});
   io_.persist(std::move(batch), [this, sequences, counted, text, reply](const Status& status) {
     counts_.end_write(counted, status.ok());
+    for (const std::uint64_t sequence : sequences) erasing_.erase(sequence);
     if (!status) return reply(status.error());
     index_.erase(sequences);
     reply(text);
@@ -214,7 +216,35 @@ void CameraEvents::put(const Peer& peer, const protocol::PutEvents& put,
   });
 }
 
-void CameraEvents::forget_scene(const std::string& camera) { io_.erase({kScenes + camera}); }
+void CameraEvents::forget_scene(const std::string& camera) {
+  io_.erase({kScenes + camera});
+  parse_restored();
+  settle([&](const auto& entry) { return entry.camera == camera; });
+  index_.take_lost(camera);
+}
+
+// Nothing waits for this write, because losing it only repeats a notification.
+void CameraEvents::settle(const std::function<bool(const EventIndex::Entry&)>& matches) {
+  store::Batch batch;
+  for (const EventIndex::Entry* entry : index_.settle(matches)) {
+    if (erasing_.contains(entry->sequence)) continue;
+    batch.puts.emplace_back(camera_event_key(entry->sequence), Blob::of(entry->record));
+  }
+  if (!batch.puts.empty()) io_.persist(std::move(batch));
+}
+
+std::string CameraEvents::next_notification(const std::string& name) {
+  parse_restored();
+  const std::string camera = name.substr(0, name.find('/'));
+  if (camera != name) {
+    const std::string id = name.substr(camera.size() + 1);
+    settle([&](const auto& entry) { return entry.camera == camera && entry.id == id; });
+  }
+  const auto [oldest, waiting] = index_.backlog(camera);
+  return dump({{"event", oldest != nullptr ? oldest->record : ""},
+               {"waiting", waiting},
+               {"lost", index_.take_lost(camera)}});
+}
 
 void CameraEvents::list(const Question& question, const ClientRecords& records,
                         const Replier& reply) const {

@@ -24,7 +24,11 @@ class CameraEvents {
   void tick();
   // Only the scenes of the `defined` cameras are stored.
   void put(const Peer& peer, const protocol::PutEvents& put, const std::set<std::string>& defined);
+  // Also cancels the camera's pending notifications.
   void forget_scene(const std::string& camera);
+  // Replies to the query `notifications` with the camera's oldest pending event. The name is
+  // CAMERA, or CAMERA/ID with the event that the gateway has finished.
+  std::string next_notification(const std::string& name);
   // The query's name is CAMERA, or CAMERA/VISIT with the sequence of any of the visit's events.
   void delete_visits(const Peer& peer, const protocol::Query& query);
 
@@ -39,11 +43,13 @@ class CameraEvents {
   void parse_restored(std::size_t count = SIZE_MAX) const;
   void add(EventIndex::Entry entry) const;
   void store_counts() const;
+  void settle(const std::function<bool(const EventIndex::Entry&)>& matches);
   void erase_if(const std::function<bool(const EventIndex::Entry&)>& matches, const Replier& reply);
 
   const State& s_;
   Io& io_;
   Milliseconds next_expiry_{0};
+  std::set<std::uint64_t> erasing_;  // The sequences whose deletion is being written.
   // Queries complete the restoration, so these are mutable.
   mutable std::map<std::string, std::string> unparsed_;
   mutable std::set<std::string> unclaimed_pictures_;  // The keys that no parsed record has named.

@@ -37,7 +37,8 @@ auto matcher_of(const Question& question, const std::map<std::string, int>& stor
     if (names.empty() || is_chosen_by(names, label)) labels.insert(label);
   }
   return [&question, labels = std::move(labels)](const EventIndex::Entry& entry) {
-    return (entry.kind == CameraEvent::Kind::reject) == (question.state == "rejected") &&
+    return !entry.is_outage &&
+           (entry.kind == CameraEvent::Kind::reject) == (question.state == "rejected") &&
            std::cmp_greater_equal(entry.captured_unix_ms, question.since_unix_ms) &&
            std::cmp_less(entry.captured_unix_ms, question.until_unix_ms) &&
            (question.name.empty() || entry.camera == question.name) && labels.contains(entry.label);
@@ -47,6 +48,7 @@ auto matcher_of(const Question& question, const std::map<std::string, int>& stor
 std::string public_text(const EventIndex::Entry& entry, bool shows_pictures) {
   nlohmann::json event = parse_json(entry.record);
   event.erase("picture_bytes");
+  event.erase("webhook");
   event["has_picture"] = entry.picture_bytes > 0 && shows_pictures;
   return dump(event);
 }
@@ -72,7 +74,10 @@ std::optional<EventIndex::Entry> EventIndex::parse(std::string record) {
                  picture_bytes,
                  std::move(record),
                  kind_in(json),
-                 track.is_number_unsigned() ? track.get<TrackId>() : 0};
+                 track.is_number_unsigned() ? track.get<TrackId>() : 0,
+                 0,
+                 json.contains("webhook"),
+                 json.contains("problem")};
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
@@ -115,6 +120,7 @@ std::vector<std::string> EventIndex::trim() {
 void EventIndex::unlist(const Entry& entry) {
   picture_bytes_ -= entry.picture_bytes;
   ids_.erase(entry.id);
+  if (entry.is_pending) ++lost_[entry.camera];
   if (--labels_[entry.label] == 0) labels_.erase(entry.label);
   const auto visit = visits_.find({entry.camera, entry.track, entry.label});
   if (visit != visits_.end() && visit->second.latest == entry.sequence) visits_.erase(visit);
@@ -125,6 +131,29 @@ void EventIndex::erase(const std::set<std::uint64_t>& sequences) {
     if (sequences.contains(entry.sequence)) unlist(entry);
   }
   std::erase_if(entries_, [&](const Entry& entry) { return sequences.contains(entry.sequence); });
+}
+
+EventIndex::Backlog EventIndex::backlog(const std::string& camera) const {
+  Backlog backlog;
+  for (const Entry& entry : entries_) {
+    if (!entry.is_pending || entry.camera != camera) continue;
+    if (backlog.waiting++ == 0) backlog.oldest = &entry;
+  }
+  return backlog;
+}
+
+std::vector<const EventIndex::Entry*> EventIndex::settle(
+    const std::function<bool(const Entry&)>& matches) {
+  std::vector<const Entry*> settled;
+  for (Entry& entry : entries_) {
+    if (!entry.is_pending || !matches(entry)) continue;
+    nlohmann::json json = parse_json(entry.record);
+    json.erase("webhook");
+    entry.record = dump(json);
+    entry.is_pending = false;
+    settled.push_back(&entry);
+  }
+  return settled;
 }
 
 const EventIndex::Entry* EventIndex::find(const std::string& id) const {

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "common/vision/types/camera_event.hpp"
@@ -28,6 +29,12 @@ class EventIndex {
     CameraEvent::Kind kind = CameraEvent::Kind::unknown;
     TrackId track = 0;
     std::uint64_t visit = 0;  // The sequence of the first event of this object.
+    bool is_pending = false;  // The record has the key `webhook`, so its notification is unsent.
+    bool is_outage = false;   // The camera failed or returned. Only its webhook learns of this.
+  };
+  struct Backlog {
+    const Entry* oldest = nullptr;
+    std::size_t waiting = 0;
   };
 
   static constexpr std::size_t kMaxPictureBytes = 256U << 10U;
@@ -42,6 +49,13 @@ class EventIndex {
   std::vector<std::string> trim();
   void erase(const std::set<std::uint64_t>& sequences);
   [[nodiscard]] const std::deque<Entry>& entries() const { return entries_; }
+
+  // The camera's pending events.
+  [[nodiscard]] Backlog backlog(const std::string& camera) const;
+  // Ends the pending state of the matching events, and returns them with their new records.
+  std::vector<const Entry*> settle(const std::function<bool(const Entry&)>& matches);
+  // How many of the camera's events were removed while pending, since the last call.
+  std::size_t take_lost(const std::string& camera) { return std::exchange(lost_[camera], 0); }
 
   [[nodiscard]] bool contains(const std::string& id) const { return ids_.contains(id); }
   [[nodiscard]] const Entry* find(const std::string& id) const;
@@ -69,6 +83,7 @@ class EventIndex {
   std::set<std::string> ids_;
   std::map<std::string, int> labels_;  // With their numbers of events.
   std::int64_t picture_bytes_ = 0;
+  std::map<std::string, std::size_t> lost_;  // By camera.
 };
 
 }  // namespace hyps::hub
