@@ -182,9 +182,12 @@ void Feed::tick(Monitor::Tick tick, int max_side, protocol::CameraReport& report
   ticked_.notify_all();
   if (!tick.cluster_problem.empty()) budget_.on_outage();
   tick.decoding = budget_.decoding();
-  if (webhook_ && !webhook_->problem().empty()) tick.warnings.push_back(webhook_->problem());
+  if (!webhook_->problem().empty()) tick.warnings.push_back(webhook_->problem());
   step(tick);
-  if (webhook_) webhook_->on_health(camera_, monitor_.health().get<reply::CameraState>());
+  if (auto outage = webhook_->on_health(monitor_.health().get<reply::CameraState>())) {
+    recorder_.add({0, "", {{std::move(*outage)}}, ""}, {});  // It replaces no camera's scene.
+    recorder_.flush();
+  }
   monitor_.add_to(report);
 }
 
@@ -208,10 +211,7 @@ Json Feed::health() {
 
 void Feed::step(const Monitor::Event& event) {
   Monitor::Effects messages = monitor_.step(event, steady_now());
-  if (auto batch = monitor_.take_history()) recorder_.add(std::move(*batch), blanks_of(camera_));
-  for (const CameraEvent& post : monitor_.take_posts()) {
-    if (webhook_) webhook_->on_event(camera_, post);
-  }
+  if (auto batch = monitor_.take_history()) record(std::move(*batch));
   for (bus::Message& message : messages) {
     if (message.topic.ends_with("picture"))
       message.payload = fit_for_bridge(blanked(message.payload, blanks_of(camera_)));
@@ -221,6 +221,13 @@ void Feed::step(const Monitor::Event& event) {
       (void)client_.publish(std::move(message));
   }
   run_recheck();
+}
+
+// A notification waits until its event is stored, so that event is not delayed.
+void Feed::record(protocol::PutEvents batch) {
+  const bool is_urgent = webhook_->mark(batch.events);
+  recorder_.add(std::move(batch), blanks_of(camera_));
+  if (is_urgent) recorder_.flush();
 }
 
 // The hub ignores a job that it already has, and a restarted hub has none.

@@ -19,7 +19,7 @@ namespace hyps::gateway {
 
 class Feed {
  public:
-  // Unless the camera is admitted, the feed only reports its state. `webhook` may be null.
+  // Unless the camera is admitted, the feed only reports its state.
   Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> webhook,
        const Options& options, Camera camera, Admission admission,
        const home_assistant::Settings& sensors);
@@ -62,6 +62,7 @@ class Feed {
   void on_frame(video::Frame frame, double cpu_s, bool has_budget);
   void execute(const Sampler::Effects& effects);
   void step(const Monitor::Event& event);
+  void record(protocol::PutEvents batch);
   void run_recheck();
   void cancel_recheck();
 

@@ -141,7 +141,7 @@ std::vector<std::string> Fleet::problems() const {
   if (std::string loss = recorder_.problem(); !loss.empty()) problems.push_back(std::move(loss));
   Texts failing;
   for (const auto& [name, feed] : feeds_) {
-    const std::string why = feed.webhook() ? feed.webhook()->problem() : "";
+    const std::string why = feed.webhook()->problem();
     if (!why.empty()) problems.push_back(fmt::format("camera {}: {}", name, why));
     if (!why.empty()) failing.push_back(name);
   }
@@ -205,7 +205,7 @@ void Fleet::reconcile(const Records& records) {
   std::erase_if(costs_, [&](const auto& one) { return !records.cameras.contains(one.first); });
   const auto own = admit(records);
 
-  // A webhook's queue outlasts changes to its camera.
+  // A webhook's throttling and cached pictures outlast changes to its camera.
   std::map<std::string, std::shared_ptr<Webhook>> webhooks;
   for (auto& [name, feed] : feeds_) {
     webhooks[name] = feed.webhook();
@@ -236,9 +236,11 @@ void Fleet::reconcile(const Records& records) {
                                            {"limit_mb", std::to_string(memory_.limit_mb())}});
     }
     std::shared_ptr<Webhook>& webhook = webhooks[name];
-    const std::string url = camera.notifications.is_muted ? "" : camera.webhook;
-    if (!webhook || webhook->url() != url) {
-      webhook = url.empty() ? nullptr : std::make_shared<Webhook>(url);
+    if (webhook && webhook->url() == webhook_url(camera)) {
+      webhook->set_camera(camera);
+    } else {
+      webhook.reset();
+      webhook = std::make_shared<Webhook>(client_, camera);
     }
     feeds_.try_emplace(name, client_, recorder_, webhook, options_, camera, admission,
                        records.sensors);

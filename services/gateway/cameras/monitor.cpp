@@ -170,9 +170,6 @@ void Monitor::publish_events(CameraEvents events) {
     if (event.kind == CameraEvent::Kind::reject) continue;
     effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_json_text(event))});
     if (!settings_.prefix.empty()) sensor_events_.push_back(home_assistant::event_message(event));
-    if (!camera_.webhook.empty() && event.kind != CameraEvent::Kind::leave) {
-      posts_.push_back(event);
-    }
     if (event.kind == CameraEvent::Kind::update) sensors_.note_change();
     if (frame.empty()) continue;
     event_frame_ = frame;

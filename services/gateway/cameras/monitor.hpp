@@ -60,8 +60,6 @@ class Monitor {
   Effects step(const Event& event, Milliseconds now);
   // What the steps since the last call have added to the history. Events have their whole frames.
   std::optional<protocol::PutEvents> take_history();
-  // Likewise for the webhook.
-  CameraEvents take_posts() { return std::exchange(posts_, {}); }
   [[nodiscard]] bool needs_frames() const { return pipeline_.scene().needs_frames(); }
   [[nodiscard]] Sampler::Focus focus(double captured_s) const {
     return pipeline_.focus(captured_s);
@@ -115,7 +113,6 @@ class Monitor {
   std::vector<protocol::PutEvents::Event> unrecorded_;
   Blob event_frame_;  // That of the latest event with a picture.
   bool is_event_frame_new_ = false;
-  CameraEvents posts_;
   std::vector<std::string> sensor_events_;  // They follow the picture.
   Json sensor_state_;
   home_assistant::Sensors sensors_;

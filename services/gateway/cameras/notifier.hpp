@@ -7,13 +7,29 @@
 
 namespace hyps::gateway {
 
+// An event that is due for a webhook.
+struct Notification {
+  std::string id;
+  std::string record;  // The JSON for the history. Its key `webhook` identifies the URL.
+  Blob jpeg = {};
+};
+
+// It is empty if the camera is muted.
+std::string webhook_url(const Camera& camera);
+// Adds the picture that the camera's settings ask for, if the event has a frame.
+Notification notification_of(const Camera& camera, const CameraEvent& event);
+Notification notification_of(const Camera& camera, const reply::CameraState& health,
+                             const std::string& id, std::int64_t unix_ms);
+// Fails if the notification is malformed, too old, or meant for another URL.
+Result<webhook::Message> message_of(const Camera& camera, const Notification& notification,
+                                    std::int64_t unix_ms);
+std::optional<CameraEvent> parse_camera_event(const std::string& record);
+
 class Notifier {
  public:
-  std::optional<webhook::Message> on_event(const Camera& camera, const CameraEvent& event,
-                                           Milliseconds now);
-  // Call it about once a second.
-  std::optional<webhook::Message> on_health(const Camera& camera, const reply::CameraState& health,
-                                            Milliseconds now);
+  // Both return whether a notification is due. Call the second about once a second.
+  bool on_event(const Camera& camera, const CameraEvent& event, Milliseconds now);
+  bool on_health(const Camera& camera, const reply::CameraState& health, Milliseconds now);
 
  private:
   std::map<TrackId, Milliseconds> announced_;  // With the time of each one's latest event.

@@ -1,10 +1,12 @@
-// Posts a camera's events to a URL, on a thread of its own. Thread-safe.
+// Marks the events of a camera that are due for its URL, and posts them from the hub's history on a
+// thread of its own. Thread-safe.
 #pragma once
 
 #include <condition_variable>
 #include <mutex>
 #include <thread>
 
+#include "common/cluster/client/client.hpp"
 #include "services/gateway/cameras/notifier.hpp"
 #include "services/gateway/cameras/webhook_queue.hpp"
 
@@ -12,20 +14,33 @@ namespace hyps::gateway {
 
 class Webhook {
  public:
+  // Without a URL, it only drops the notifications of an earlier one.
   // REQUIRES: the URL has no control characters.
-  explicit Webhook(std::string url);
+  Webhook(client::Client& client, Camera camera);
 
   [[nodiscard]] const std::string& url() const { return url_; }
-  void on_event(const Camera& camera, const CameraEvent& event);
-  void on_health(const Camera& camera, const reply::CameraState& health);
+  // REQUIRES: the camera's name and webhook_url() are unchanged.
+  void set_camera(Camera camera);
+  // Marks the events that are due, which the caller then stores. Returns whether there are any.
+  bool mark(std::vector<protocol::PutEvents::Event>& events);
+  // Returns the event to store if an outage, or its end, is due. Call it about once a second.
+  std::optional<std::string> on_health(const reply::CameraState& health);
   [[nodiscard]] std::string problem() const;
 
  private:
-  void add(const Camera& camera, std::optional<webhook::Message> message);
-  void run(const std::stop_token& stop);
+  using Lock = std::unique_lock<std::mutex>;
 
+  void run(const std::stop_token& stop);
+  // These two release the lock meanwhile.
+  std::optional<WebhookQueue::Backlog> ask_hub(Lock& lock);
+  void deliver(const Notification& notification, Lock& lock, const std::stop_token& stop);
+  // The picture that can be made from the event's thumbnail. It is empty if there is none.
+  Blob stored_picture(const Camera& camera, const Notification& notification);
+
+  client::Client& client_;
   const std::string url_;
-  mutable std::mutex mutex_;  // Guards the next two.
+  mutable std::mutex mutex_;  // Guards the next three.
+  Camera camera_;
   Notifier notifier_;
   WebhookQueue queue_;
   std::condition_variable_any changed_;

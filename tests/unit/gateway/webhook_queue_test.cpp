@@ -6,38 +6,59 @@ namespace hyps::gateway {
 namespace {
 
 using std::chrono::seconds;
+using Backlog = WebhookQueue::Backlog;
 
-std::string next_body(WebhookQueue& queue, Milliseconds now) {
-  const auto post = queue.next(now);
-  return post ? std::string(post->body.text()) : "none";
+Backlog pending(const char* id, std::size_t waiting = 1) { return {Notification{id, ""}, waiting}; }
+
+std::string next_id(WebhookQueue& queue, const std::optional<Backlog>& backlog, int second) {
+  const auto next = queue.next(backlog, seconds(second));
+  return next ? next->id : "none";
 }
 
 TEST(WebhookQueue, RetriesInOrderAtGrowingIntervals) {
   WebhookQueue queue;
-  for (const char* body : {"first", "second"}) queue.push({{}, Blob::copy_of(body)}, seconds(0));
   for (const int second : {0, 1, 3}) {
-    EXPECT_EQ(next_body(queue, seconds(second)), "first");
-    queue.finish(Error{ErrorKind::disconnected, "no reply"}, seconds(second));
+    EXPECT_EQ(next_id(queue, pending("first", 2), second), "first");
+    queue.finish(Error{ErrorKind::disconnected, "no reply"}, false, seconds(second));
   }
-  EXPECT_EQ(next_body(queue, seconds(6)), "none");
+  EXPECT_EQ(next_id(queue, pending("first", 2), 6), "none");
+  EXPECT_EQ(queue.unacknowledged(), "");
   EXPECT_EQ(queue.problem(seconds(6)), "its webhook fails: no reply (2 events waiting, 0 lost)");
-  EXPECT_EQ(next_body(queue, seconds(7)), "first");
-  queue.finish({}, seconds(7));
+  EXPECT_EQ(next_id(queue, pending("first", 2), 7), "first");
+  queue.finish({}, false, seconds(7));
+  EXPECT_EQ(queue.unacknowledged(), "first");
   EXPECT_EQ(queue.problem(seconds(7)), "");
-  EXPECT_EQ(next_body(queue, seconds(7)), "second");
-  queue.finish(invalid("status 404"), seconds(7));
+  EXPECT_EQ(next_id(queue, pending("second"), 7), "second");
+  queue.finish(invalid("status 404"), false, seconds(7));
   EXPECT_EQ(queue.problem(seconds(8)), "its webhook fails: status 404 (0 events waiting, 1 lost)");
 }
 
-TEST(WebhookQueue, DropsTheOldestAndTheOutdated) {
+TEST(WebhookQueue, TheStoredBacklogPrecedesANewEventWhichKeepsItsPicture) {
   WebhookQueue queue;
-  for (int i = 0; i < 60; ++i) queue.push({{}, Blob::of(std::to_string(i))}, seconds(0));
-  EXPECT_EQ(next_body(queue, seconds(0)), "10");
-  queue.finish({}, seconds(0));
-  EXPECT_EQ(queue.problem(seconds(1)),
-            "its webhook has fallen behind (49 events waiting, 10 lost)");
-  EXPECT_EQ(next_body(queue, seconds(601)), "none");
-  EXPECT_EQ(queue.problem(seconds(1202)), "");
+  queue.push({"new", "", Blob::copy_of("frame")}, seconds(0));
+  EXPECT_EQ(next_id(queue, pending("old", 2), 7200), "old");
+  queue.finish({}, false, seconds(7200));
+  EXPECT_EQ(next_id(queue, std::nullopt, 7200), "none");
+  const auto next = queue.next(pending("new"), seconds(7200)).value_or(Notification());
+  EXPECT_EQ(next.jpeg.text(), "frame");
+}
+
+TEST(WebhookQueue, SendsOnceWhatTheHubStoresLate) {
+  WebhookQueue queue;
+  queue.push({"late", ""}, seconds(0));
+  EXPECT_EQ(next_id(queue, Backlog(), 4), "none");
+  EXPECT_EQ(next_id(queue, std::nullopt, 5), "late");
+  queue.finish({}, false, seconds(5));
+  EXPECT_EQ(next_id(queue, Backlog(), 6), "none");
+  EXPECT_EQ(next_id(queue, pending("late"), 60), "none");
+  EXPECT_EQ(queue.unacknowledged(), "late");
+}
+
+TEST(WebhookQueue, ReportsWhatLeftTheHistoryForTenMinutes) {
+  WebhookQueue queue;
+  EXPECT_EQ(next_id(queue, Backlog{.lost = 3}, 0), "none");
+  EXPECT_TRUE(queue.problem(seconds(599)).ends_with("sent (0 events waiting, 3 lost)"));
+  EXPECT_EQ(queue.problem(seconds(600)), "");
 }
 
 }  // namespace
