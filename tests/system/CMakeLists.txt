@@ -33,7 +33,7 @@ hyps_system_test(failover_history failover 160 /usr/bin/python3 -B run.py
                  wipe_leader unplug_leader delay_commit cut_all_power kill_leader_during_deployment
                  pause_leaders_broker fill_leaders_disk pause_leaders_etcd pause_leaders_voter stall_leaders_disk)
 hyps_gateway_tests(200 camera permissions recheck)
-hyps_gateway_tests(100 accelerator access closed dashboard events everyday http overload pipeline privacy secured)
+hyps_gateway_tests(100 accelerator access closed dashboard events everyday http overload pipeline privacy redelivery secured)
 hyps_gateway_tests(50 counts notifications path ports sensor setup status versions windows zmq)
 
 set_tests_properties(released PROPERTIES TIMEOUT 1200)
