@@ -11,6 +11,9 @@ import tempfile
 import time
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "gateway"))
+from children import start_child  # noqa: E402
+
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("HYPS_BIN", ROOT / "build/release/bin"))
 OBSERVER = "10.77.0.100"
@@ -75,7 +78,7 @@ class Machine:
 
     def spawn(self, name, *words, **environment):
         with open(self.site.folder / f"{self.name}-{name}.log", "a") as log:
-            self.processes[name] = subprocess.Popen(
+            self.processes[name] = start_child(
                 [*self.inside, *map(str, words)], stdout=log, stderr=log,
                 env={**os.environ, "XDG_CACHE_HOME": str(self.disk), **environment},
                 start_new_session=True)

@@ -20,7 +20,9 @@ from machines import BIN, OBSERVER, ROOT, Site, isolate, run, wait_until
 
 sys.path.insert(0, str(ROOT / "deploy/clients/python"))
 sys.path.insert(0, str(ROOT / "tests/material"))
+sys.path.append(str(ROOT / "tests/gateway"))
 import hyps  # noqa: E402
+from children import start_child  # noqa: E402
 from releases import NO_RELEASES, releases  # noqa: E402
 
 STAR = ROOT / "models/images/star.jpg"
@@ -76,8 +78,8 @@ class Operation(unittest.TestCase):
     def start_elsewhere(self, site, program, *settings):
         """Starts a service on a fourth machine."""
         with open(site.folder / "elsewhere.log", "a") as log:
-            process = subprocess.Popen([program, *(word for setting in settings
-                                                   for word in ("--set", setting))], stderr=log)
+            process = start_child([program, *(word for setting in settings
+                                              for word in ("--set", setting))], stderr=log)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process

@@ -18,6 +18,7 @@ import paho.mqtt.client as mqtt
 from onnx import helper, numpy_helper
 from PIL import Image
 
+from children import start_child
 from ports import free_port
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -85,8 +86,8 @@ class Installation(contextlib.ExitStack):
 
     def spawn(self, name, *command):
         with (self.home / f"{name}.log").open("a") as log:
-            process = subprocess.Popen(command, cwd=self.home, env=self.environment,
-                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            process = start_child(command, cwd=self.home, env=self.environment,
+                                  stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.callback(process.wait)
         self.callback(process.kill)
         self.processes[name] = process

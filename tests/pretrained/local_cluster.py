@@ -42,7 +42,8 @@ def local_cluster(workers: int, memory: str) -> Iterator[Cluster]:
     ports = [f"--{name}=0" for name in ("port", "page-port", "metrics-port", "http-port")]
     with tempfile.TemporaryDirectory(dir="/var/tmp") as home:
         cluster = Cluster(Path(home))
-        with subprocess.Popen([HYPS, "up", f"--workers={workers}", f"--memory={memory}", *ports],
+        with subprocess.Popen(["setpriv", "--pdeathsig=KILL", HYPS, "up", f"--workers={workers}",
+                               f"--memory={memory}", *ports],
                               env=cluster.environment, text=True, stdout=subprocess.PIPE) as up:
             try:
                 if not any("The cluster is up" in line for line in up.stdout or ()):

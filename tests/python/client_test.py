@@ -42,8 +42,8 @@ class Process:
         environment: Dict[str, str] = {**os.environ, "HOME": str(home or self.folder)}
         environment.pop("HYPS_BROKER", None)
         with self.log.open("wb") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=environment,
-                                            cwd=self.folder)
+            self.process = subprocess.Popen(["setpriv", "--pdeathsig=KILL", *command], stdout=log,
+                                            stderr=log, env=environment, cwd=self.folder)
         test.addClassCleanup(self.end)
 
     def end(self) -> None:

@@ -16,6 +16,7 @@ from unittest import mock
 import hyps
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "gateway"))
+from children import start_child  # noqa: E402
 from ports import free_port  # noqa: E402
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -92,7 +93,7 @@ class SecureCluster(WithAnAuthority):
         self.operate("deploy", ROOT / "models/shapes.onnx")
 
     def start(self, *command):
-        process = self.enterContext(subprocess.Popen(
+        process = self.enterContext(start_child(
             command, cwd=self.folder, env={"HOME": self.folder}, stderr=subprocess.DEVNULL))
         self.addCleanup(process.kill)
         return process

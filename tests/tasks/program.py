@@ -28,8 +28,8 @@ class Program:
     def cluster(self, *options):
         log = self.home / "up.log"
         with log.open("w") as file:
-            up = subprocess.Popen([self.path, "up", "--workers", "3", "--memory", "512M",
-                                   *options],
+            up = subprocess.Popen(["setpriv", "--pdeathsig=KILL", self.path, "up", "--workers", "3",
+                                   "--memory", "512M", *options],
                                   env=self.environment, stdout=file, stderr=file)
         try:
             while "The cluster is up" not in log.read_text():
