@@ -109,6 +109,24 @@ std::string service_problem(const State& s, bus::Role role) {
       jobs == 0 ? "" : fmt::format(", and {} {}", jobs, jobs == 1 ? "job waits" : "jobs wait"));
 }
 
+std::string twins_problem(const State& s) {
+  const auto ids = s.managers.twins.ids(s.now.steady);
+  if (ids.empty()) return {};
+  return "two managers have the ID '" + ids.front() +
+         "' and keep disconnecting each other: stop one, or give each a unique id";
+}
+
+// Says what the managers are doing about a model that waits for its plan.
+std::string planning_problem(const State& s, const protocol::ModelRecord& model) {
+  if (const std::string twins = twins_problem(s); !twins.empty())
+    return model.problem + "; " + twins;
+  if (s.managers.online.empty()) return model.problem + "; no manager is connected";
+  if (std::string phase = s.managers.phases.of(model.name, s.now.steady); !phase.empty())
+    return phase;
+  const bool is_untried = model.waits_for == protocol::ModelWait::plan;
+  return model.problem + (is_untried ? "; a manager is connected" : "");
+}
+
 std::string vote_problem(const State& s, const protocol::ModelRecord& model) {
   const PlanState* plan = s.plans.find(model.plan);
   if (plan == nullptr || partition::first_voted(plan->plan) == nullptr) return {};
@@ -148,9 +166,12 @@ std::string problem_of(const State& s) {
 std::string problem_of(const State& s, const protocol::ModelRecord& model) {
   const bool loads = model.state == ModelState::waiting && model.problem.empty();
   std::string problem = loads ? "workers are loading the model" : model.problem;
+  if (model.state == ModelState::waiting && model.plan.empty())
+    problem = planning_problem(s, model);
   for (const std::string& more :
-       {damage_of(s, model), link_problem(s, model), spot_check_problem(s, model.name),
-        queue_problem(s, model.name), vote_problem(s, model)}) {
+       {s.managers.refused_routes.of(model.name, s.now.steady), damage_of(s, model),
+        link_problem(s, model), spot_check_problem(s, model.name), queue_problem(s, model.name),
+        vote_problem(s, model)}) {
     if (!more.empty()) problem += (problem.empty() ? "" : "; ") + more;
   }
   return problem;
@@ -213,6 +234,7 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
     trouble += (trouble.empty() ? "" : "; ") + text;
   };
   for (const std::string& sentence : refused_services(s)) add_trouble(sentence);
+  if (const std::string twins = twins_problem(s); !twins.empty()) add_trouble(twins);
   Texts missing;
   for (const bus::Role role : Services::kRoles) {
     if (!is_missing(s, role)) continue;

@@ -126,9 +126,9 @@ struct FromClient {
   void operator()(const protocol::Backup& m) const { api.backups.begin(peer, m); }
   void operator()(const protocol::PartPut& m) const { on_part_put(s, peer, m); }
   void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
-  void operator()(const protocol::ServiceHello&) const {
+  void operator()(const protocol::ServiceHello& m) const {
     if (!is_manager()) return drop(s, peer);
-    on_manager_hello(s, peer);
+    on_manager_hello(s, peer, m);
   }
   void operator()(const protocol::SetPlan& m) const {
     if (!is_manager()) return drop(s, peer);

@@ -50,6 +50,7 @@ Status check_deploy(const State& s, const protocol::ModelRecord& deploy) {
 
 void on_deployed(State& s, Place place, const protocol::ModelRecord& record) {
   collect_files(s, s.models.put(place, record));
+  s.managers.phases.erase(record.name);
   if (record.spec.keeps_newest()) s.models.demand(record.name).assume_streaming(s.now.steady);
   s.io.log(Log::Level::info, "model.deployed", {{"model", record.name.text}});
   s.due.snapshot = s.due.status = s.due.plans = true;

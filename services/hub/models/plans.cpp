@@ -80,12 +80,21 @@ void on_plan_written(State& s, Migration& migration, Place place,
   s.due.snapshot = s.due.status = s.due.plans = s.due.schedule = true;
 }
 
+// SetPlan has no request number, so the refusal names the plan by the digest of its text.
+void refuse_plan(State& s, const Peer& manager, const Digest& plan, const Error& error) {
+  s.io.log(Log::Level::warn, "request.refused",
+           {{"peer", bus::to_string(manager)}, {"error", error.message}});
+  s.io.send(manager, protocol::Refused{0, plan, 0, to_string(error.kind), error.message});
+}
+
 }  // namespace
 
 void on_set_plan(State& s, Migration& migration, const Peer& manager,
                  const protocol::SetPlan& set) {
   auto plan = check_set_plan(s, set);
-  if (!plan.ok()) return s.io.refuse(manager, 0, plan.error().about("plan of " + set.model.text));
+  const Digest digest = digest_of(set.plan_json);
+  if (!plan.ok())
+    return refuse_plan(s, manager, digest, plan.error().about("plan of " + set.model.text));
   Place place = *place_planned(s, set.model, set.model_files, plan->id);
   const protocol::ModelRecord& model = *s.models.find(place, set.model);
   const bool same = model.plan == plan->id && s.plans.contains(plan->id) &&
@@ -99,9 +108,9 @@ void on_set_plan(State& s, Migration& migration, const Peer& manager,
   store::Batch batch = batch_of(place, with_plan(model, plan->id));
   batch.puts.emplace_back(plan_key(plan->id), encode_model(to_record(*plan)));
   const auto shared = std::make_shared<PlanState>(std::move(plan).value());
-  s.io.persist(std::move(batch), [&s, &migration, manager, place, shared,
+  s.io.persist(std::move(batch), [&s, &migration, manager, digest, place, shared,
                                   files = set.model_files](const Status& status) {
-    if (!status.ok()) s.io.refuse(manager, 0, status.error());
+    if (!status.ok()) refuse_plan(s, manager, digest, status.error());
     on_plan_written(s, migration, place, shared, files, status);
   });
 }
@@ -189,12 +198,22 @@ void on_routes_written(State& s, Attempts& attempts, const protocol::SetRoutes& 
   const PlanState* plan = s.plans.find(set.plan);
   if (!status.ok() || plan == nullptr) return;
   s.plans.set_routes(set.plan, set.routes);
+  s.managers.refused_routes.erase(plan->model);
   for (const auto& [place, now] : updated) {
     const auto* model = s.models.find(place, plan->model);
     if (model != nullptr && model->plan == set.plan) s.models.put(place, now);
   }
   attempts.revoke_moved(*plan);
   s.due.snapshot = s.due.status = s.due.plans = s.due.schedule = true;
+}
+
+void refuse_routes(State& s, const Peer& manager, const PlanId& id, const Error& error) {
+  s.io.refuse(manager, 0, error);
+  const PlanState* plan = s.plans.find(id);
+  if (plan == nullptr) return;
+  s.managers.refused_routes.put(plan->model, "the hub refused its routes: " + error.message,
+                                s.now.steady);
+  s.due.status = true;
 }
 
 }  // namespace
@@ -206,7 +225,7 @@ void on_set_routes(State& s, Attempts& attempts, const Peer& manager,
     return s.io.refuse(manager, 0, {ErrorKind::not_found, "no plan is called " + set.plan.text});
   }
   if (const Status status = check_routes(s, *plan, set); !status.ok()) {
-    return s.io.refuse(manager, 0, status.error());
+    return refuse_routes(s, manager, set.plan, status.error());
   }
   protocol::ModelRecord record = to_record(*plan);
   record.routes = set.routes;
@@ -216,7 +235,7 @@ void on_set_routes(State& s, Attempts& attempts, const Peer& manager,
   const auto updated = with_routes(s, *plan, set);
   for (const auto& [place, model] : updated) append(batch, batch_of(place, model));
   s.io.persist(std::move(batch), [&s, &attempts, manager, set, updated](const Status& status) {
-    if (!status.ok()) s.io.refuse(manager, 0, status.error());
+    if (!status.ok()) refuse_routes(s, manager, set.plan, status.error());
     on_routes_written(s, attempts, set, updated, status);
   });
 }
@@ -228,7 +247,12 @@ void on_model_failed(State& s, Migration& migration, const Peer& manager,
     return s.io.refuse(manager, 0, {ErrorKind::not_found, "no such model: " + failed.model.text});
   }
   const protocol::ModelRecord& model = *s.models.find(*place, failed.model);
-  if (!model.plan.empty()) return;  // of a former deployment: it came late
+  if (!model.plan.empty()) return;                      // of a former deployment: it came late
+  if (failed.waits_for == protocol::ModelWait::plan) {  // The manager is still at work.
+    if (s.managers.phases.of(model.name, s.now.steady) != failed.problem) s.due.status = true;
+    return s.managers.phases.put(model.name, failed.problem, s.now.steady);
+  }
+  if (s.managers.phases.erase(model.name)) s.due.status = true;
   protocol::ModelRecord updated = model;
   const bool is_permanent = failed.waits_for == protocol::ModelWait::nothing;
   updated.waits_for = failed.waits_for;

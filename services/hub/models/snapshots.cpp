@@ -120,6 +120,18 @@ void forget(State& s, const PlanId& id) {
   collect_files(s, files);
 }
 
+// A manager's hello names its process.
+void watch_for_twins(State& s, const Peer& manager, const protocol::ServiceHello& hello) {
+  ManagerTwins& twins = s.managers.twins;
+  twins.expire(s.now.steady);
+  if (twins.on_hello(manager.id, hello.id, s.now.steady)) {
+    s.io.log(Log::Level::warn, "manager.twins",
+             {{"manager", manager.id}, {"why", "two processes have this name"}});
+  }
+  const bool has_twins = !twins.ids(s.now.steady).empty();
+  if (std::exchange(s.managers.shows_twins, has_twins) != has_twins) s.due.status = true;
+}
+
 }  // namespace
 
 void send_snapshots(State& s) {
@@ -143,12 +155,15 @@ void collect_plans(State& s) {
   for (const PlanId& id : unneeded) forget(s, id);
 }
 
-void on_manager_hello(State& s, const Peer& manager) {
+void on_manager_hello(State& s, const Peer& manager, const protocol::ServiceHello& hello) {
   constexpr std::size_t kMaxManagers = 16;
   if (s.managers.online.size() >= kMaxManagers && !s.managers.online.contains(manager.id)) return;
-  s.managers.online.insert(manager.id);
+  if (s.managers.online.insert(manager.id).second) s.due.status = true;
   s.managers.next_snapshot = s.now.steady;
   s.due.snapshot = true;
+  watch_for_twins(s, manager, hello);
+  if (s.managers.phases.expire(s.now.steady)) s.due.status = true;
+  if (s.managers.refused_routes.expire(s.now.steady)) s.due.status = true;
 }
 
 void on_manager_offline(State& s, const Peer& manager) { s.managers.online.erase(manager.id); }

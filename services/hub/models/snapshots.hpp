@@ -10,7 +10,7 @@ void send_snapshots(State& s);
 // Plans that neither a model nor a job needs are forgotten, with their files.
 void collect_plans(State& s);
 
-void on_manager_hello(State& s, const Peer& manager);
+void on_manager_hello(State& s, const Peer& manager, const protocol::ServiceHello& hello);
 void on_manager_offline(State& s, const Peer& manager);
 
 }  // namespace hyps::hub

@@ -19,6 +19,7 @@
 #include "services/hub/state/invariant.hpp"
 #include "services/hub/state/io.hpp"
 #include "services/hub/state/job_table.hpp"
+#include "services/hub/state/manager_reports.hpp"
 #include "services/hub/state/model_catalog.hpp"
 #include "services/hub/state/offer_table.hpp"
 #include "services/hub/state/plan_table.hpp"
@@ -66,6 +67,10 @@ struct Managers {
   std::set<std::string> online;
   std::uint64_t snapshot_version = 0;
   Milliseconds next_snapshot{0};
+  ModelNotes phases;
+  ModelNotes refused_routes;
+  ManagerTwins twins;
+  bool shows_twins = false;
 };
 
 // What the brokers have reported, and what the outbox holds for their subscribers.

@@ -278,6 +278,36 @@ TEST_F(HubModels, IncompleteRoutesLeaveTheModelWaiting) {
   EXPECT_EQ(w.query("partitions", "net")["partitions"][5]["state"], "unassigned");
 }
 
+TEST_F(HubModels, AManagersPhaseIsShownUntilItIsNoLongerRepeated) {
+  const auto model = upload("model.onnx", "abc");
+  deploy({model});
+  const int syncs = w.syncs;
+  w.from_manager(protocol::ModelFailed{kNet, {model}, protocol::ModelWait::plan, "it builds"});
+  EXPECT_EQ(w.query("model", "net")["problem"], "it builds");
+  EXPECT_EQ(w.syncs, syncs);
+  w.pass(11'000);
+  EXPECT_EQ(w.query("model", "net")["problem"],
+            "waits for a manager to plan it; a manager is connected");
+}
+
+TEST_F(HubModels, ARefusalNamesThePlan) {
+  const auto model = upload("model.onnx", "abc");
+  deploy({model});
+  w.from_manager(protocol::SetPlan{kNet, {model}, "no plan", {}});
+  const auto* refused = last<protocol::Refused>(w.to_manager);
+  ASSERT_NE(refused, nullptr);
+  EXPECT_EQ(refused->file, digest_of("no plan"));
+}
+
+TEST_F(HubModels, RefusedRoutesAreTheModelsProblemUntilOthersAreAccepted) {
+  w.deploy();
+  w.from_manager(routes("no name", 3));
+  const std::string problem = w.query("model", "net")["problem"];
+  EXPECT_TRUE(problem.starts_with("the hub refused its routes: ")) << problem;
+  w.from_manager(routes("w1", 3));
+  EXPECT_EQ(w.query("model", "net")["problem"], "");
+}
+
 TEST_F(HubModels, JobsWaitForAPlanAndFailWhenThereWillBeNone) {
   const auto model = upload("model.onnx", "abc");
   deploy({model});
