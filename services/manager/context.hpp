@@ -1,6 +1,7 @@
 // Context: what the planners and the placer read, and where they put their effects.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 
@@ -15,6 +16,7 @@ struct CoreConfig {
   std::string id = "manager";
   Milliseconds settle{3000};  // How long workers have to register with a new hub.
   Milliseconds calm{30'000};  // How long a change of the devices must last before plans follow it.
+  std::uint64_t incarnation = 0;  // It tells this process from others with the same ID.
 };
 
 // The references of spot checks are for the hub alone.
@@ -25,6 +27,10 @@ class Context {
   explicit Context(CoreConfig configuration) : config(std::move(configuration)) {}
 
   [[nodiscard]] bool has_settled() const { return now >= settled_at; }
+  // The time since `start` for which the hub is known to have been reachable without a break.
+  [[nodiscard]] Milliseconds online_since(Milliseconds start) const {
+    return hub_heard_at - std::max(start, hub_returned_at);
+  }
   // Returns null if the model has no plan, or an unreadable one.
   [[nodiscard]] const partition::Plan* plan_of(const protocol::ModelRecord& model);
   // Adds what a plan's JSON does not say: the replicas of its steps, and the mode `all`.
@@ -48,6 +54,8 @@ class Context {
   HubView hub;
   Milliseconds now{0};
   Milliseconds settled_at{0};
+  Milliseconds hub_heard_at{0};     // When the latest snapshot arrived.
+  Milliseconds hub_returned_at{0};  // When the first one arrived after a break.
   Effects effects;
 
  private:

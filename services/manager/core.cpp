@@ -25,11 +25,15 @@ void Core::on(const HubOnline& /*event*/) {
 }
 
 void Core::on(const Received& event) {
-  const auto* snapshot = std::get_if<protocol::Snapshot>(&event.message);
-  if (snapshot == nullptr) {
+  if (const auto* snapshot = std::get_if<protocol::Snapshot>(&event.message)) {
+    if (!c_.hub.has_snapshot() || c_.now - c_.hub_heard_at > tuning::kHubSilence)
+      c_.hub_returned_at = c_.now;
+    c_.hub_heard_at = c_.now;
+    if (c_.hub.take(*snapshot)) placer_.on_cluster_changed();
+  } else if (const auto* refused = std::get_if<protocol::Refused>(&event.message)) {
+    for (auto& [name, planner] : planners_) planner.on(*refused);
+  } else {
     c_.log(Log::Level::warn, "message.foreign", {{"type", std::to_string(event.message.index())}});
-  } else if (c_.hub.take(*snapshot)) {
-    placer_.on_cluster_changed();
   }
 }
 
@@ -38,6 +42,10 @@ void Core::on(const Prepared& event) {
 }
 
 void Core::on(const PrepareFailed& event) {
+  for (auto& [name, planner] : planners_) planner.on(event);
+}
+
+void Core::on(const Progress& event) {
   for (auto& [name, planner] : planners_) planner.on(event);
 }
 
@@ -57,7 +65,7 @@ void Core::begin_session() {
 void Core::say_hello() {
   last_hello_ = c_.now;
   c_.hub.accept_any_version();
-  c_.publish(protocol::ServiceHello{c_.config.id});
+  c_.publish(protocol::ServiceHello{c_.config.id + "@" + std::to_string(c_.config.incarnation)});
 }
 
 void Core::reconcile() {
@@ -69,6 +77,7 @@ void Core::reconcile() {
     planners_.try_emplace(model.name, c_, model.name);
   for (auto& [name, planner] : planners_) planner.reconcile();
   start_preparation();
+  for (auto& [name, planner] : planners_) planner.report_phase();
   placer_.reconcile();
 }
 

@@ -24,6 +24,7 @@ class Core {
   void on(const Received& event);
   void on(const Prepared& event);
   void on(const PrepareFailed& event);
+  void on(const Progress& event);
   void on(const Tick& event);
 
   void begin_session();

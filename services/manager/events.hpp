@@ -34,10 +34,19 @@ struct PrepareFailed {
   Cause cause = Cause::model;
   std::string message;
 };
+// The shell sends this on every tick of a preparation.
+struct Progress {
+  // A preparation is queued while the builder of a cancelled one has not returned.
+  enum class Phase : std::uint8_t { queued, fetching, building, uploading };
+  WorkNumber work = 0;
+  Phase phase = Phase::fetching;
+  std::uint64_t done = 0;   // The bytes transferred, or the builder's CPU time in nanoseconds.
+  std::uint64_t total = 0;  // The bytes to transfer, or 0.
+};
 struct Tick {};
 
-struct Event
-    : std::variant<Connected, Disconnected, HubOnline, Received, Prepared, PrepareFailed, Tick> {
+struct Event : std::variant<Connected, Disconnected, HubOnline, Received, Prepared, PrepareFailed,
+                            Progress, Tick> {
   HYPS_DECLARE_VARIANT(Event)
 };
 
@@ -64,9 +73,10 @@ struct PrepareModel {  // answered by Prepared or PrepareFailed
   protocol::ModelSpec spec = {};
   planning::Deployment deployment = {};
 };
+struct CancelPreparation {};
 using Log = runtime::LogLine;
 
-struct Effect : std::variant<Publish, PrepareModel, Log> {
+struct Effect : std::variant<Publish, PrepareModel, CancelPreparation, Log> {
   HYPS_DECLARE_VARIANT(Effect)
 };
 using Effects = std::vector<Effect>;

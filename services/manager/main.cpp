@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <atomic>
+#include <random>
 #include <thread>
 
 #include "common/cluster/runtime/log.hpp"
@@ -35,6 +36,7 @@ Status serve(const manager::Options& options) {
                     {{"broker", fmt::format("{}:{}", options.broker.host, options.broker.port)}});
   manager::ShellOptions shell_options;
   shell_options.core.id = options.id;
+  shell_options.core.incarnation = std::random_device()();
   shell_options.core.settle = Milliseconds(options.settle_ms);
   shell_options.cache_folder = options.cache_dir;
   shell_options.profiles = options.profiles_dir;

@@ -1,8 +1,12 @@
 #include "services/manager/model_planner.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
+#include <utility>
 
+#include "common/base/digest.hpp"
 #include "services/manager/routes.hpp"
 #include "services/manager/tuning.hpp"
 
@@ -23,6 +27,23 @@ bool replaces_plan(Reason reason) {
 const char* name_of(Reason reason) {
   constexpr std::array kNames{"deployment", "repair", "stall", "load", "devices"};
   return kNames.at(static_cast<std::size_t>(reason));
+}
+
+struct PhaseRule {
+  const char* activity;
+  Milliseconds timeout;
+  const char* advice;
+};
+
+const PhaseRule& rule_of(Progress::Phase phase) {
+  static constexpr std::array<PhaseRule, 4> kRules{{
+      {"waiting for an earlier build to end", tuning::kBuildTimeout, "restart the manager"},
+      {"fetching the model's files", tuning::kTransferTimeout,
+       "check the hub's disk and the network"},
+      {"building the plan", tuning::kBuildTimeout, "check the manager's disk and memory"},
+      {"uploading the bundles", tuning::kTransferTimeout, "check the hub's disk and the network"},
+  }};
+  return kRules.at(static_cast<std::size_t>(phase));
 }
 
 std::vector<Device> trusted(std::vector<Device> devices) {
@@ -93,8 +114,15 @@ void ModelPlanner::reconcile() {
 }
 
 void ModelPlanner::continue_offering(Offering& offer) {
-  const bool is_ignored = offer.sends.count > tuning::kMaxSends;
+  const bool is_ignored =
+      offer.sends.count > tuning::kMaxSends &&
+      c_.online_since(offer.since) >= tuning::kMaxSends * tuning::kResendInterval;
   if (!is_ignored && is_wanted(offer)) return send(offer.message, offer.sends);
+  if (is_ignored && is_wanted(offer)) {
+    const std::string why = offer.refusal.empty() ? "the hub did not answer" : offer.refusal;
+    c_.log(Log::Level::warn, "model.unplanned", {{"model", name_.text}, {"error", why}});
+    note_failure(offer.reason, offer.source, why);
+  }
   if (is_ignored && replaces_plan(offer.reason)) {
     objective_expires_at_ = much_later();
     stall_ = {};
@@ -114,7 +142,7 @@ void ModelPlanner::continue_waiting(Waiting& waiting) {
   if (model == nullptr || source_of(*model) != waiting.source || c_.now >= waiting.retry_at ||
       describe_workers() != waiting.workers || waiting.sends.count > tuning::kMaxSends) {
     state_ = Idle{};
-  } else if (model->problem != waiting.problem) {
+  } else if (std::exchange(report_.is_shown, false) || model->problem != waiting.problem) {
     send(protocol::ModelFailed{name_, model->files, waiting.waits_for, waiting.problem},
          waiting.sends);
   }
@@ -136,6 +164,41 @@ void ModelPlanner::watch_for_stall() {
   } else if (!stall_.due) {
     stall_.due = c_.now + c_.config.settle;  // A worker that only restarts is back by then.
   }
+}
+
+// ---- Reporting ----------------------------------------------------------------------------------
+
+void ModelPlanner::report_phase() {
+  const ModelRecord* model = record_for(Reason::deployment);
+  if (model == nullptr) {
+    report_ = {};
+    return;
+  }
+  if (report_.files != model->files) report_ = {model->files, c_.now + tuning::kReportInterval};
+  if (c_.now < report_.due || std::holds_alternative<Waiting>(state_)) return;
+  report_.due = c_.now + tuning::kReportInterval;
+  report_.is_shown = true;
+  const std::string failure =
+      report_.failure.empty() ? "" : "; the previous attempt failed: " + report_.failure;
+  c_.publish(
+      protocol::ModelFailed{name_, model->files, ModelWait::plan, describe_phase() + failure});
+}
+
+std::string ModelPlanner::describe_phase() const {
+  if (const auto* work = std::get_if<Preparing>(&state_)) {
+    const Progress& progress = work->progress;
+    return fmt::format(
+        "the manager is {}{}", rule_of(progress.phase).activity,
+        progress.total == 0 ? "" : fmt::format(" ({}%)", 100 * progress.done / progress.total));
+  }
+  if (const auto* offer = std::get_if<Offering>(&state_))
+    return offer->refusal.empty() ? "the manager is waiting for the hub's answer" : offer->refusal;
+  return c_.has_settled() ? "the manager is preparing another model"
+                          : "the manager is waiting for the workers to register";
+}
+
+void ModelPlanner::note_failure(Reason reason, const Source& source, const std::string& message) {
+  if (reason == Reason::deployment && source.files == report_.files) report_.failure = message;
 }
 
 // ---- Reasons ------------------------------------------------------------------------------------
@@ -217,7 +280,7 @@ void ModelPlanner::prepare(Reason reason, WorkNumber work) {
     c_.log(Log::Level::info, order.repairs ? "model.repairing" : "model.preparing",
            {{"model", name_.text}});
   }
-  state_ = Preparing{work, reason, source, devices};
+  state_ = Preparing{work, reason, source, devices, c_.now};
   c_.effects.emplace_back(std::move(order));
 }
 
@@ -228,7 +291,8 @@ void ModelPlanner::on(const Prepared& event) {
   if (work->reason == Reason::deployment) changes_.note_first_plan(work->devices, c_.now);
   if (replaces_plan(work->reason)) changes_.note_evaluation(work->devices, c_.now);
   state_ = Offering{work->reason, work->source,
-                    protocol::SetPlan{name_, work->source.files, event.plan_json, event.bundles}};
+                    protocol::SetPlan{name_, work->source.files, event.plan_json, event.bundles},
+                    c_.now};
 }
 
 void ModelPlanner::on(const PrepareFailed& event) {
@@ -244,13 +308,36 @@ void ModelPlanner::on(const PrepareFailed& event) {
   } else if (event.cause == Cause::model) {
     state_ = Offering{
         work.reason, work.source,
-        protocol::ModelFailed{name_, work.source.files, ModelWait::nothing, event.message}};
+        protocol::ModelFailed{name_, work.source.files, ModelWait::nothing, event.message}, c_.now};
   } else if (event.cause == Cause::workers) {
     state_ = Waiting{work.source, ModelWait::larger_workers, "it fits nowhere: " + event.message,
                      describe(work.devices)};
   } else {
+    note_failure(work.reason, work.source, event.message);
     state_ = Waiting{work.source, ModelWait::workers, event.message, describe(work.devices), soon};
   }
+}
+
+void ModelPlanner::on(const Progress& event) {
+  auto* work = std::get_if<Preparing>(&state_);
+  if (work == nullptr || work->work != event.work) return;
+  if (event.phase != work->progress.phase || event.done != work->progress.done)
+    work->progress_at = c_.now;
+  work->progress = event;
+  const PhaseRule& rule = rule_of(event.phase);
+  if (c_.online_since(work->progress_at) < rule.timeout) return;
+  c_.effects.emplace_back(CancelPreparation{});
+  on(PrepareFailed{event.work, Cause::passing,
+                   fmt::format("the manager made no progress for {} s while {}; {}",
+                               rule.timeout.count() / 1000, rule.activity, rule.advice)});
+}
+
+// The offer is still repeated, because the cause may be transient.
+void ModelPlanner::on(const protocol::Refused& refused) {
+  auto* offer = std::get_if<Offering>(&state_);
+  const auto* set = offer == nullptr ? nullptr : std::get_if<protocol::SetPlan>(&offer->message);
+  if (set != nullptr && refused.file == digest_of(set->plan_json))
+    offer->refusal = "the hub refused the plan: " + refused.message;
 }
 
 void ModelPlanner::keep_plan(const Preparing& work, const PrepareFailed& event) {

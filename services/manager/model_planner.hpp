@@ -23,6 +23,8 @@ class ModelPlanner {
   void on_new_session();
   // Compares the state with the snapshot, and repeats what the hub has not taken yet.
   void reconcile();
+  // Tells the hub what a deployment is waiting for.
+  void report_phase();
 
   [[nodiscard]] std::optional<Reason> reason_to_plan() const;
   [[nodiscard]] std::optional<Reason> reason_to_replan();
@@ -34,6 +36,9 @@ class ModelPlanner {
   void prepare(Reason reason, WorkNumber work);
   void on(const Prepared& event);
   void on(const PrepareFailed& event);
+  // Fails a preparation that has made no progress for too long.
+  void on(const Progress& event);
+  void on(const protocol::Refused& refused);
 
  private:
   // What a plan is made from. A result is void once this changes.
@@ -53,13 +58,17 @@ class ModelPlanner {
     Reason reason = Reason::deployment;
     Source source;
     std::vector<planning::Device> devices;
+    Milliseconds progress_at{0};
+    Progress progress = {};
   };
   // The hub is yet to take a plan, or the news that the model is invalid.
   struct Offering {
     Reason reason = Reason::deployment;
     Source source;
     protocol::Message message;
+    Milliseconds since{0};
     Sends sends = {};
+    std::string refusal = {};
   };
   // A first plan needs other workers, or failed for a transient reason.
   struct Waiting {
@@ -69,6 +78,14 @@ class ModelPlanner {
     std::string workers;
     Milliseconds retry_at = Milliseconds::max();
     Sends sends = {};
+  };
+
+  // What the hub is told about a deployment that has no plan yet.
+  struct Report {
+    std::vector<protocol::FileRef> files;
+    Milliseconds due{0};
+    bool is_shown = false;     // The hub shows a phase in place of the model's own problem.
+    std::string failure = {};  // Why the previous attempt failed.
   };
 
   struct Stall {
@@ -81,6 +98,8 @@ class ModelPlanner {
   [[nodiscard]] const protocol::ModelRecord* record_for(Reason reason) const;
   [[nodiscard]] Source source_of(const protocol::ModelRecord& model) const;
   [[nodiscard]] std::string describe_workers() const;
+  [[nodiscard]] std::string describe_phase() const;
+  void note_failure(Reason reason, const Source& source, const std::string& message);
 
   void continue_offering(Offering& offer);
   [[nodiscard]] bool is_wanted(const Offering& offer) const;
@@ -96,6 +115,7 @@ class ModelPlanner {
   const ModelName name_;
   std::variant<Idle, Preparing, Offering, Waiting> state_;
   Milliseconds repair_at_{0};
+  Report report_;
   Stall stall_;
   std::string objective_;  // The objective of the latest preparation.
   Milliseconds objective_expires_at_ = Milliseconds::max();

@@ -1,6 +1,9 @@
 #include "services/manager/preparation.hpp"
 
+#include <pthread.h>
+
 #include <algorithm>
+#include <ctime>
 #include <exception>
 #include <system_error>
 #include <utility>
@@ -75,6 +78,17 @@ Status add_bundles(const Built& built, const fs::path& folder, BuildDone& done) 
   return {};
 }
 
+// Returns 0 once the thread has ended.
+std::uint64_t cpu_nanoseconds(std::thread& thread) {
+  clockid_t clock{};
+  timespec time{};
+  if (::pthread_getcpuclockid(thread.native_handle(), &clock) != 0 ||
+      ::clock_gettime(clock, &time) != 0)
+    return 0;
+  return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000'000 +
+         static_cast<std::uint64_t>(time.tv_nsec);
+}
+
 }  // namespace
 
 Preparation::Preparation(PrepareModel order, fs::path folder, std::uint64_t limit_bytes,
@@ -99,6 +113,15 @@ Preparation::~Preparation() {
   } else {
     empty(folder_);
   }
+}
+
+Progress Preparation::progress() {
+  const WorkNumber work = order_.work;
+  if (uploader_)
+    return {work, Progress::Phase::uploading, uploader_->bytes_done(), uploader_->bytes_total()};
+  if (builder_.joinable()) return {work, Progress::Phase::building, cpu_nanoseconds(builder_)};
+  if (!fetcher_) return {work};
+  return {work, Progress::Phase::fetching, fetcher_->bytes_done(), fetcher_->bytes_total()};
 }
 
 void Preparation::cancel() {

@@ -46,6 +46,7 @@ class Preparation {
   std::vector<protocol::Message> on_tick(Milliseconds now);
   std::vector<protocol::Message> on_built(const BuildDone& done, Milliseconds now);
 
+  [[nodiscard]] Progress progress();
   // It ends with PrepareFailed, but not before its builder has returned.
   void cancel();
   // Prepared or PrepareFailed, once.

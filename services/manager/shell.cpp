@@ -63,6 +63,7 @@ void Shell::handle(Result<protocol::Message> message) {
   const auto* refused = std::get_if<protocol::Refused>(&*message);
   if (refused != nullptr && refused->request == 0) {  // else its asker knows what to do
     runtime::log_warn("hub.refused", {{"error", refused->message}});
+    step(Received{*message});
   }
   const auto* snapshot = std::get_if<protocol::Snapshot>(&*message);
   if (snapshot != nullptr && !preparation_ && !cached_model_.empty() &&
@@ -76,6 +77,11 @@ void Shell::handle(Result<protocol::Message> message) {
 void Shell::tick() {
   if (preparation_) link_.publish_all(preparation_->on_tick(runtime::now().steady));
   check_preparation();
+  if (preparation_) {
+    const Progress progress = preparation_->progress();
+    step(next_order_ ? Progress{next_order_->work, Progress::Phase::queued, progress.done}
+                     : progress);
+  }
   step(Tick{});
 }
 
@@ -113,6 +119,11 @@ void Shell::perform(const Publish& effect) { link_.publish(effect.message); }
 void Shell::perform(const PrepareModel& effect) {
   next_order_ = effect;
   preparation_ ? preparation_->cancel() : begin_next_preparation();
+}
+
+void Shell::perform(const CancelPreparation& /*effect*/) {
+  next_order_.reset();
+  if (preparation_) preparation_->cancel();
 }
 
 }  // namespace hyps::manager

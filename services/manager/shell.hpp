@@ -39,6 +39,7 @@ class Shell {
 
   void perform(const Publish& effect);
   void perform(const PrepareModel& effect);
+  void perform(const CancelPreparation& effect);
   void perform(const Log& effect) { runtime::log(effect); }
 
   const ShellOptions options_;

@@ -11,6 +11,14 @@ inline constexpr Milliseconds kHelloInterval{10'000};
 inline constexpr Milliseconds kResendInterval{3000};
 // A hub that ignores a plan this often has dropped its files, so it must be prepared again.
 inline constexpr int kMaxSends = 5;
+// Each hello is answered, so a longer gap between two snapshots means that the hub was away.
+inline constexpr Milliseconds kHubSilence{25'000};
+// A transfer fails after this time without a part. A part is repeated after at most a minute.
+inline constexpr Milliseconds kTransferTimeout{90'000};
+// A build fails after this time without any CPU time. It may wait long for a slow SD card.
+inline constexpr Milliseconds kBuildTimeout{300'000};
+// The phase is reported this often. A deployment that takes less time causes no report.
+inline constexpr Milliseconds kReportInterval{1000};
 // The pause after a transient failure that keeps a model from serving.
 inline constexpr Milliseconds kRetryInterval{10'000};
 // The same for a model that serves, for which a better plan is not urgent.

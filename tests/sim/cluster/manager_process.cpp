@@ -78,6 +78,7 @@ struct Carry {
   ManagerProcess& process;
   void operator()(const manager::Publish& e) const { process.publish(e.message); }
   void operator()(const manager::PrepareModel& e) const { process.begin(e); }
+  void operator()(const manager::CancelPreparation&) const {}  // It reports no Progress.
   void operator()(const manager::Log& e) const {
     process.say([&] { return describe(e.event, e.fields); });
   }

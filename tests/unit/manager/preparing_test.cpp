@@ -82,7 +82,10 @@ TEST(ManagerPreparing, ALostSetPlanIsSentAgainWithoutPlanningAgain) {
 TEST(ManagerPreparing, APlanTheHubTakesNeverIsMadeAgain) {
   World world = with_model();
   prepared(world);
-  for (int i = 0; i < 10; ++i) world.pass(3000);
+  for (int i = 0; i < 10; ++i) {
+    world.pass(3000);
+    world.show();
+  }
   EXPECT_EQ(effects_of<PrepareModel>(world.all).size(), 2U);
 }
 
@@ -190,6 +193,117 @@ TEST(ManagerPreparing, ALostSnapshotIsAskedForAgain) {
   World world;
   world.send(Connected{});
   EXPECT_EQ(published<protocol::ServiceHello>(world.pass(10'000)).size(), 1U);
+}
+
+using Phase = Progress::Phase;
+using ::testing::HasSubstr;
+
+std::string last_problem(const World& world) {
+  const auto reports = published<ModelFailed>(world.all);
+  return reports.empty() ? "" : reports.back().problem;
+}
+
+// The preparation stays at `progress`. A hub that answers sends a snapshot every 10 s.
+void stay(World& world, const Progress& progress, int seconds, bool hub_answers = true) {
+  for (int i = 0; i < seconds; i += 10) {
+    world.send(progress);
+    world.pass(10'000);
+    if (hub_answers) world.show();
+    world.send(progress);
+  }
+}
+
+bool is_cancelled(const World& world) { return !effects_of<CancelPreparation>(world.all).empty(); }
+
+struct Deadline {
+  Phase phase;
+  int seconds;
+  const char* activity;
+};
+
+class ManagerDeadline : public ::testing::TestWithParam<Deadline> {
+ protected:
+  World world_ = with_model();
+  Progress progress_{work_of(world_), GetParam().phase, 1};
+  const int limit_ = GetParam().seconds;
+};
+
+INSTANTIATE_TEST_SUITE_P(
+    Phases, ManagerDeadline,
+    ::testing::Values(Deadline{Phase::queued, 300, "waiting for an earlier build to end"},
+                      Deadline{Phase::fetching, 90, "fetching the model's files"},
+                      Deadline{Phase::building, 300, "building the plan"},
+                      Deadline{Phase::uploading, 90, "uploading the bundles"}),
+    [](const auto& test) { return std::to_string(test.index); });
+
+TEST_P(ManagerDeadline, APhaseWithoutProgressFailsAndIsTriedAgain) {
+  stay(world_, progress_, limit_ - 10);
+  EXPECT_FALSE(is_cancelled(world_));
+  EXPECT_EQ(last_problem(world_), std::string("the manager is ") + GetParam().activity);
+  stay(world_, progress_, 10);
+  EXPECT_TRUE(is_cancelled(world_));
+  const std::string failure =
+      "no progress for " + std::to_string(limit_) + " s while " + GetParam().activity;
+  EXPECT_THAT(last_problem(world_), HasSubstr(failure));
+  EXPECT_EQ(published<ModelFailed>(world_.all).back().waits_for, protocol::ModelWait::workers);
+  EXPECT_EQ(effects_of<PrepareModel>(world_.pass(10'000)).size(), 1U);
+  EXPECT_THAT(last_problem(world_), HasSubstr("attempt failed: the manager made " + failure));
+}
+
+TEST_P(ManagerDeadline, SlowProgressNeverFails) {
+  for (; progress_.done < 50; ++progress_.done) stay(world_, progress_, limit_ - 10);
+  EXPECT_FALSE(is_cancelled(world_));
+}
+
+TEST_P(ManagerDeadline, TimeWithoutTheHubDoesNotCount) {
+  stay(world_, progress_, limit_ - 10);
+  stay(world_, progress_, 2 * limit_, /*hub_answers=*/false);
+  stay(world_, progress_, limit_ - 10);
+  world_.send(Disconnected{});
+  stay(world_, progress_, 10, /*hub_answers=*/false);
+  world_.send(Connected{});
+  stay(world_, progress_, limit_);
+  EXPECT_FALSE(is_cancelled(world_));
+  stay(world_, progress_, 10);
+  EXPECT_TRUE(is_cancelled(world_));
+}
+
+TEST(ManagerPhases, ATransferAndTheModelBehindItAreReported) {
+  World world = with_model();
+  world.deploy("n");
+  world.show();
+  world.send(Progress{work_of(world), Phase::uploading, 2, 5});
+  const auto reports = published<ModelFailed>(world.pass(1000));
+  ASSERT_EQ(reports.size(), 2U);
+  EXPECT_EQ(reports[0].waits_for, protocol::ModelWait::plan);
+  EXPECT_EQ(reports[0].problem, "the manager is uploading the bundles (40%)");
+  EXPECT_EQ(reports[1].problem, "the manager is preparing another model");
+}
+
+TEST(ManagerPhases, ARefusalOfThePlanIsReportedAlsoDuringTheNextAttempt) {
+  World world = with_model();
+  const Digest plan = digest_of(published<SetPlan>(prepared(world)).at(0).plan_json);
+  world.send(Received{protocol::Refused{0, digest_of("another plan"), 0, "io", "not this"}});
+  world.pass(1000);
+  EXPECT_EQ(last_problem(world), "the manager is waiting for the hub's answer");
+  world.send(Received{protocol::Refused{0, plan, 0, "io", "disk full"}});
+  world.pass(1000);
+  EXPECT_EQ(last_problem(world), "the hub refused the plan: disk full");
+  for (int i = 0; i < 10; ++i) {
+    world.pass(3000);
+    world.show();
+  }
+  EXPECT_EQ(effects_of<PrepareModel>(world.all).size(), 2U);
+  EXPECT_THAT(last_problem(world), HasSubstr("failed: the hub refused the plan: disk full"));
+}
+
+TEST(ManagerPhases, AnOfferOutlastsTheHubsAbsence) {
+  World world = with_model();
+  prepared(world);
+  for (int i = 0; i < 100; ++i) world.pass(3000);
+  world.send(HubOnline{});
+  EXPECT_EQ(published<SetPlan>(world.show()).size(), 1U);
+  EXPECT_EQ(effects_of<PrepareModel>(world.all).size(), 1U);
 }
 
 // A model with a plan whose bundles are gone from the hub.

@@ -43,6 +43,14 @@ class ManagerShell : public ::testing::Test {
     EXPECT_TRUE(hub_.greet<protocol::ServiceHello>().has_value());
     hub_.show(truth_);
   }
+  // Skips the reports of phases.
+  std::optional<protocol::ModelFailed> next_failure() {
+    for (int i = 0; i < 60; ++i) {
+      auto failed = hub_.next<protocol::ModelFailed>();
+      if (!failed || failed->waits_for != protocol::ModelWait::plan) return failed;
+    }
+    return std::nullopt;
+  }
   fs::path write_model() {
     const fs::path file = folder_.path() / "model.onnx";
     const Status saved = onnx::save(worker::testing::small_graph(), file);
@@ -200,6 +208,24 @@ TEST_F(ManagerShell, PartitionsMoveWhileACancelledBuilderIsStillBusy) {
   thread_.join();
 }
 
+TEST_F(ManagerShell, ABuildThatTakesLongIsReported) {
+  std::atomic<bool> is_blocked = true;
+  build_ = [&](const BuildOrder& order, const std::atomic<bool>& cancelled) {
+    is_blocked.wait(true);
+    return build(order, cancelled);
+  };
+  deploy(model_files());
+  start();
+  const std::string wanted = "the manager is building the plan";
+  std::string problem;
+  for (int i = 0; i < 30 && problem != wanted; ++i)
+    problem = hub_.next<protocol::ModelFailed>().value_or(protocol::ModelFailed()).problem;
+  EXPECT_EQ(problem, wanted);
+  is_blocked = false;
+  is_blocked.notify_all();
+  EXPECT_TRUE(hub_.next<SetPlan>().has_value());
+}
+
 class CachedSplitModel : public ManagerShell {
  protected:
   void SetUp() override {
@@ -235,7 +261,7 @@ TEST_F(CachedSplitModel, IsDroppedIfItIsDamaged) {
   ASSERT_TRUE(write_file(cached_, std::string(fs::file_size(cached_), 'x')).ok());
   deploy_in_slices(3);
   hub_.show(truth_);
-  const auto failed = hub_.next<protocol::ModelFailed>().value();
+  const auto failed = next_failure().value();
   EXPECT_NE(failed.waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed.problem, HasSubstr("will be fetched again"));
   EXPECT_FALSE(fs::exists(cached_));
@@ -252,7 +278,7 @@ TEST_F(CachedSplitModel, IsDroppedWithItsModel) {
 TEST_F(ManagerShell, AFileThatIsNoModelFailsForGood) {
   deploy({write_text("model.onnx", "this is no ONNX file")});
   start();
-  const auto failed = hub_.next<protocol::ModelFailed>();
+  const auto failed = next_failure();
   ASSERT_TRUE(failed.has_value());
   EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("model.onnx"));
@@ -262,7 +288,7 @@ TEST_F(ManagerShell, ABadPreprocessFileFailsForGood) {
   deploy(model_files());
   truth_.models[0].spec.reading = "colour: mauve\n";
   start();
-  const auto failed = hub_.next<protocol::ModelFailed>();
+  const auto failed = next_failure();
   ASSERT_TRUE(failed.has_value());
   EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("model.json"));
@@ -272,7 +298,7 @@ TEST_F(ManagerShell, TooSmallWorkersMakeItWait) {
   truth_.workers = {worker("w1", 100)};
   deploy(model_files());
   start();
-  const auto failed = hub_.next<protocol::ModelFailed>();
+  const auto failed = next_failure();
   ASSERT_TRUE(failed.has_value());
   EXPECT_NE(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_FALSE(failed->problem.empty());
@@ -286,7 +312,7 @@ TEST_F(ManagerShell, NobodyInTheSafeZoneMakesItWait) {
   truth_.workers = {worker("w1", 1U << 20U, false)};
   deploy(model_files());
   start();
-  const auto failed = hub_.next<protocol::ModelFailed>();
+  const auto failed = next_failure();
   ASSERT_TRUE(failed.has_value());
   EXPECT_NE(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("safe"));
@@ -295,7 +321,7 @@ TEST_F(ManagerShell, NobodyInTheSafeZoneMakesItWait) {
 TEST_F(ManagerShell, APlanForAnotherModelFailsForGood) {
   deploy(model_files(), partition::to_json(chain("small", 2, 40)));
   start();
-  const auto failed = hub_.next<protocol::ModelFailed>();
+  const auto failed = next_failure();
   ASSERT_TRUE(failed.has_value());
   EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("another model"));
@@ -321,7 +347,7 @@ TEST_F(ManagerShell, AModelIsPlannedForTheInputsThatCameWithIt) {
   deploy(model_files());
   truth_.models[0].spec.shapes = {{"x", {1, 9, 9, 9}}};
   start();
-  const auto failed = hub_.next<protocol::ModelFailed>();
+  const auto failed = next_failure();
   ASSERT_TRUE(failed.has_value());
   EXPECT_EQ(failed->waits_for, protocol::ModelWait::nothing);
   EXPECT_THAT(failed->problem, HasSubstr("is incompatible with 1x9x9x9"));
@@ -330,7 +356,7 @@ TEST_F(ManagerShell, AModelIsPlannedForTheInputsThatCameWithIt) {
 TEST_F(ManagerShell, AModelBeyondTheCacheFailsSayingSo) {
   deploy(model_files());
   start(100);
-  const auto failed = hub_.next<protocol::ModelFailed>();
+  const auto failed = next_failure();
   ASSERT_TRUE(failed.has_value());
   EXPECT_THAT(failed->problem, HasSubstr("cache_bytes"));
 }
