@@ -40,7 +40,8 @@ const PhaseRule& rule_of(Progress::Phase phase) {
       {"waiting for an earlier build to end", tuning::kBuildTimeout, "restart the manager"},
       {"fetching the model's files", tuning::kTransferTimeout,
        "check the hub's disk and the network"},
-      {"building the plan", tuning::kBuildTimeout, "check the manager's disk and memory"},
+      {"building the plan", tuning::kBuildTimeout,
+       "check the manager's disk and memory, and restart it if this persists"},
       {"uploading the bundles", tuning::kTransferTimeout, "check the hub's disk and the network"},
   }};
   return kRules.at(static_cast<std::size_t>(phase));
