@@ -6,6 +6,7 @@ namespace hyps::broker {
 namespace {
 
 constexpr Milliseconds kReportPeriod{1000};
+constexpr std::size_t kSessionsPerMillisecond = 2;  // A long report must not occupy the hub.
 constexpr const char* kNobodysTopic = "$resume";  // No wildcard matches it.
 
 std::int64_t number_in(std::string_view text) {
@@ -162,9 +163,10 @@ Router::Effects Router::tick(Milliseconds steady, std::int64_t day, bool keeps_s
   subscribers_.set_time(steady, day);
   inputs_.set_time(steady);
   effects_.deliveries = inputs_.take_deliveries();
-  if (subscribers_.take_urgency() || steady >= next_report_) {
+  if (steady >= earliest_report_ && (subscribers_.take_urgency() || steady >= next_report_)) {
     next_report_ = steady + kReportPeriod;
     bus::plugin::Report report = subscribers_.report();
+    earliest_report_ = steady + Milliseconds(report.sessions.size() / kSessionsPerMillisecond);
     report.keeps_sessions = keeps_sessions;
     report.access = access_;
     report.max_packet_bytes = options_.max_packet_bytes;

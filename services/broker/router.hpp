@@ -81,6 +81,7 @@ class Router {
   std::int64_t dropped_ = 0;
   std::optional<bus::plugin::Report> reported_;
   Milliseconds next_report_{0};
+  Milliseconds earliest_report_{0};
   bool owes_report_ = false;
   std::string access_;
 };

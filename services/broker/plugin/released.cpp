@@ -15,15 +15,17 @@ struct Watch {
   std::vector<std::int64_t> released;
 };
 
-// It is null on other threads, and while it is being changed, because that calls free() too.
-[[gnu::tls_model("initial-exec")]] thread_local Watch* watch = nullptr;
+// It is null on other threads, and while it is being changed, because that calls free() too. The
+// compiler does not expect free() to read it, hence volatile.
+[[gnu::tls_model("initial-exec")]] thread_local Watch* volatile watch = nullptr;
 
 template <typename Change>
 void change_watch(Change change) {
-  static auto* const kept = new Watch;  // Mosquitto frees messages until it exits.
+  // It is never destroyed, because Mosquitto frees messages until it exits.
+  Watch* const current = watch == nullptr ? new Watch : watch;
   watch = nullptr;
-  change(*kept);
-  watch = kept;
+  change(*current);
+  watch = current;
 }
 
 }  // namespace
