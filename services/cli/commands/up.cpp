@@ -118,12 +118,8 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
   };
   HYPS_TRY(const std::string mosquitto, find_mosquitto());
   HYPS_CHECK(write_file(path("mosquitto.conf"), mosquitto_config(ports, page_folder())));
-  std::vector<std::string> server{mosquitto, "-c", path("mosquitto.conf")};
-  if (!page_folder().empty()) {
-    server = {program("hyps-gateway"), "--launch-broker", path("mosquitto.conf"), path("mosquitto"),
-              mosquitto};
-  }
-  HYPS_CHECK(start("mosquitto", std::move(server)));
+  HYPS_CHECK(start("mosquitto", {program("hyps-gateway"), "--launch-broker", path("mosquitto.conf"),
+                                 path("mosquitto"), mosquitto}));
   const std::string broker = fmt::format("broker_port={}", ports.broker);
   std::vector<std::string> hub{program("hyps-hub"),
                                "--set",
