@@ -196,8 +196,9 @@ bool Subscribers::subscribe(const Client& client, const std::string& filter, int
   is_urgent_ = true;
   if (bytes_of(*one) <= kMaxSessionBytes) return true;
   one->filters.erase(filter);
+  if (gets_results && !client.starts_clean) return false;
   one->has_all_filters = false;
-  return client.starts_clean || !gets_results;
+  return true;
 }
 
 void Subscribers::unsubscribe(const Client& client, const std::string& filter) {

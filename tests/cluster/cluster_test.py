@@ -144,11 +144,11 @@ class Cluster(unittest.TestCase):
         up, split, listen, kill, logs, restart, *rest = commands_in("docs/install.md",
                                                                     "Containers on Pis")
         report = shell(up)
+        self.assertNotIn(" warning ", self.pis[0].ssh("cd /opt/hyps && docker compose logs"))
         self.assert_closed(report, [1883, 8080, *PORTS])
         listen, kill = (text.replace("PASSWORD", password_in(report)) for text in (listen, kill))
         for worker in ask(self.pis[0], "workers")["workers"]:
             self.assertEqual((worker["zone"], worker["cores"]), ("safe", os.cpu_count()))
-        self.assertNotIn(" warning ", self.pis[0].ssh("cd /opt/hyps && docker compose logs"))
         self.assertIn("horizontal", shell(split))
         subscribe, select = listen.split("|")
 

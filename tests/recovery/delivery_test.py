@@ -5,12 +5,19 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import time
 import unittest
 
+from paho.mqtt.packettypes import PacketTypes
+from paho.mqtt.properties import Properties
+
 from plain import count
-from sites import BIN, SHAPES, STAR, Installation, eventually, start_broker, status
+from sites import BIN, ROOT, SHAPES, STAR, Installation, eventually, start_broker, status
 from subscribe_test import Case
+
+sys.path.append(str(ROOT / "deploy/clients/python"))
+import hyps  # noqa: E402
 
 REBOOTS = 10 if os.environ.get("HYPS_LONG") else 2
 
@@ -158,6 +165,21 @@ class Results(Case):
         subscriber.connect()
         self.expect(subscriber, digests)
         self.assertEqual(subscriber.resumed, [False, False])
+
+
+class Queries(Case):
+    def test_a_flood_is_refused_and_the_python_client_slows_down_instead(self):
+        self.start()
+        asker = self.subscribe(topic="replies", version=5, persistent=False)
+        reply_to = Properties(PacketTypes.PUBLISH)
+        reply_to.ResponseTopic = "replies"
+        for _ in range(1000):
+            asker.client.publish("hyps/query", '{"what": "hour"}', 0, properties=reply_to)
+        eventually(lambda: len(asker.outcomes) == 1000)
+        self.assertIn("more than 50 queries", json.dumps(asker.outcomes))
+        with hyps.Cluster(f"127.0.0.1:{self.site.port}") as cluster:
+            for _ in range(300):
+                self.assertTrue(cluster.query("status")["accepting"])
 
 
 class Launcher(unittest.TestCase):

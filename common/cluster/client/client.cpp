@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <thread>
 
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
@@ -329,13 +330,19 @@ Result<nlohmann::json> Client::query(const std::string& what, const std::string&
   return public_query({{"what", what}, {"name", printable(name)}}, timeout);
 }
 
+// The hub refuses queries beyond its rate, which a command that reads many pages can reach.
 Result<nlohmann::json> Client::public_query(const nlohmann::json& question, Milliseconds timeout) {
-  const std::uint64_t number = random_number();
-  return exchange({.topic = bus::kQueries,
-                   .payload = Blob::of(question.dump()),
-                   .response_topic = reply_topic(),
-                   .correlation = std::to_string(number)},
-                  number, timeout);
+  constexpr Milliseconds kPause{200};
+  for (const auto deadline = Clock::now() + timeout;; std::this_thread::sleep_for(kPause)) {
+    const std::uint64_t number = random_number();
+    auto reply = exchange({.topic = bus::kQueries,
+                           .payload = Blob::of(question.dump()),
+                           .response_topic = reply_topic(),
+                           .correlation = std::to_string(number)},
+                          number, timeout);
+    if (reply || reply.error().kind != ErrorKind::overloaded || Clock::now() >= deadline)
+      return reply;
+  }
 }
 
 Result<std::int64_t> Client::cancel_jobs_of(const ModelName& model) {

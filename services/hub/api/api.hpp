@@ -20,8 +20,9 @@ struct Api {
   CameraEvents events{state, io};
   Incidents incidents{state, io};
   Stills stills{state, io};
-  Allowance queries_by_topic = {};
-  Allowance queries_by_kind = {};
+  static constexpr std::int64_t kQueryBurstSeconds = 4;
+  Allowance queries_by_topic{kQueryBurstSeconds};
+  Allowance queries_by_kind{kQueryBurstSeconds};
   Milliseconds next_status{0};
   bool status_has_frames = false;
 };

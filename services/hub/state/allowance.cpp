@@ -10,7 +10,7 @@ bool Allowance::take(const std::string& user, std::int64_t per_second, Milliseco
   Milliseconds& busy_until = busy_until_[has_room ? user : std::string()];
   const Milliseconds next =
       std::max(busy_until, now) + Milliseconds(std::max<std::int64_t>(1000 / per_second, 1));
-  if (next > now + Milliseconds(1000 * kSeconds)) return false;
+  if (next > now + Milliseconds(1000 * burst_seconds_)) return false;
   busy_until = next;
   return true;
 }

@@ -15,6 +15,8 @@ class Allowance {
   static constexpr std::int64_t kSeconds = 10;
   static constexpr std::size_t kMostUsers = 10'000;
 
+  explicit Allowance(std::int64_t burst_seconds = kSeconds) : burst_seconds_(burst_seconds) {}
+
   // False: this one is too much. Who has no name shares what one user has, and so does who comes
   // when as many as kMostUsers have sent lately: strangers may call themselves anything.
   bool take(const std::string& user, std::int64_t per_second, Milliseconds now);
@@ -22,6 +24,7 @@ class Allowance {
  private:
   void forget_idle(Milliseconds now);
 
+  std::int64_t burst_seconds_;
   // When each would have sent all it has at the allowed pace.
   std::map<std::string, Milliseconds> busy_until_;
 };

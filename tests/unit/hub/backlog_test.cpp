@@ -137,10 +137,10 @@ TEST(QueryFloods, TheSurplusIsRefusedAndOtherClientsAreServed) {
   };
   int answered = 0;
   for (int i = 0; i < 2000; ++i) answered += is_refused("flood") ? 0 : 1;
-  EXPECT_EQ(answered, 500);
+  EXPECT_EQ(answered, 200);
   EXPECT_FALSE(is_refused("other"));
   for (int i = 0; i < 2000; ++i) answered += is_refused("flood/" + std::to_string(i)) ? 0 : 1;
-  EXPECT_EQ(answered, 999);
+  EXPECT_EQ(answered, 399);
 }
 
 }  // namespace
