@@ -7,7 +7,7 @@ namespace {
 
 constexpr Milliseconds kReportPeriod{1000};
 constexpr std::size_t kSessionsPerMillisecond = 2;  // A long report must not occupy the hub.
-constexpr const char* kNobodysTopic = "$resume";  // No wildcard matches it.
+constexpr const char* kNobodysTopic = "$resume";    // No wildcard matches it.
 
 std::int64_t number_in(std::string_view text) {
   std::int64_t number = 0;
