@@ -75,16 +75,27 @@ std::string InputQueue::problem(std::int64_t bytes, bool is_queued) const {
          " images wait in its memory; send this one again later";
 }
 
-void InputQueue::add(const bus::Message& image) {
+void InputQueue::add(const bus::Message& image, const bus::InputTopic& input) {
   ++latest_.serial;
-  push({latest_, bus::plugin::encode_input({image, !is_feeding()}), false, now_}, fresh_,
-       fresh_bytes_);
+  push({latest_, bus::plugin::encode_input({image, !is_feeding()}), false, now_,
+        image.property("durability").empty() ? input.model.text : ""},
+       fresh_, fresh_bytes_);
 }
 
 // ---- The hub ------------------------------------------------------------------------------------
 
+// Frames that were queued before the hub had named their model must not reach the disk.
+void InputQueue::set_rules(const bus::plugin::SpoolRules& rules) {
+  if (std::exchange(rules_, rules).frame_models == rules.frame_models) return;
+  std::erase_if(fresh_, [&](const QueuedImage& image) {
+    const bool is_frame = rules_.frame_models.contains(image.model);
+    fresh_bytes_ -= is_frame ? std::ssize(image.record.bytes()) : 0;
+    return is_frame;
+  });
+}
+
 void InputQueue::on_taken(const bus::plugin::Taken& taken) {
-  if (taken.rules.is_known) rules_ = taken.rules;
+  if (taken.rules.is_known) set_rules(taken.rules);
   if (std::exchange(reader_, taken.reader) != taken.reader) {
     sent_ = taken_;
     in_flight_.clear();

@@ -21,7 +21,7 @@ class InputQueue {
   [[nodiscard]] bool takes(const bus::Message& message, const bus::InputTopic& input) const;
   // Why an image must be refused, or an empty string.
   [[nodiscard]] std::string problem(std::int64_t bytes, bool is_queued) const;
-  void add(const bus::Message& image);
+  void add(const bus::Message& image, const bus::InputTopic& input);
 
   void on_taken(const bus::plugin::Taken& taken);
   void on_disconnect() { reader_.reset(); }
@@ -43,6 +43,7 @@ class InputQueue {
   [[nodiscard]] bool is_feeding() const { return reader_.value_or(0) != 0; }
   [[nodiscard]] bool fits_memory(std::int64_t waiting, std::int64_t bytes) const;
   [[nodiscard]] bool holds(std::int64_t count, std::int64_t waiting, std::int64_t bytes) const;
+  void set_rules(const bus::plugin::SpoolRules& rules);
   [[nodiscard]] const QueuedImage* next_to_send() const;
   bus::Message deliver(const QueuedImage& image);
 

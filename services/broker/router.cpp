@@ -72,7 +72,7 @@ Router::Fate Router::on_input(const bus::Message& image, const bus::InputTopic& 
     effects_.messages.push_back(refusal_of(image, input, problem));
     return Fate::refused;
   }
-  if (is_queued) inputs_.add(image);
+  if (is_queued) inputs_.add(image, input);
   return is_queued ? Fate::queued : fate_;
 }
 
@@ -122,8 +122,11 @@ bool Router::may_read(const Client& client, std::string_view topic, std::string_
   // Frames do not wait for the hub.
   if (is_session && !inputs_.has_reader() && bus::parse_input_topic(std::string(topic)))
     return false;
-  // The broker also checks the waiting messages of a client that returns.
-  if (payload.data() != routed_payload_ || topic != routed_topic_) return true;
+  // The broker also checks its own messages, the plugin's, and those of a client that returns.
+  if (payload.data() != routed_payload_ || topic != routed_topic_) {
+    subscribers_.note_other_message(client, payload.size());
+    return true;
+  }
   if (fate_ == Fate::result) return subscribers_.may_receive(client);
   if (fate_ == Fate::refused) return false;
   if (fate_ == Fate::queued && (is_session || client.id == hub_.first)) return false;

@@ -1,5 +1,6 @@
 #include "services/broker/spool.hpp"
 
+#include <fcntl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -63,7 +64,7 @@ SpoolState Spool::run(const SpoolWork& work) {
   return state;
 }
 
-// None of this needs a sync, because the hub recognises the images that it gets again.
+// A power cut may undo this, because the hub recognises the images that it gets again.
 void Spool::discard_until(Ticket taken) {
   if (header_.last != Ticket() && header_.last <= taken) {
     header_ = {};
@@ -75,14 +76,19 @@ void Spool::discard_until(Ticket taken) {
   const std::int64_t before = header_.head;
   for (; !read_ends_.empty() && read_ends_.front().first <= taken; read_ends_.pop_front())
     header_.head = read_ends_.front().second;
-  if (header_.head != before) write_exactly(fd_, &header_, sizeof header_, 0);
+  if (header_.head == before || !write_exactly(fd_, &header_, sizeof header_, 0) ||
+      ::fdatasync(fd_) != 0)
+    return;
+  // The hub needs that space for the images that follow.
+  ::fallocate(fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, sizeof header_,
+              header_.head - std::int64_t{sizeof header_});
 }
 
 // The records are synced before the header names them, so a power cut leaves no torn one.
 Status Spool::append(const std::vector<QueuedImage>& images, const std::string& public_key) {
   if (images.empty()) return {};
   Header next = header_;
-  const std::int64_t limit = next.end + room_beyond(fd_, next.end);
+  const std::int64_t limit = next.end + room_beyond(fd_, next.end - next.head);
   for (const QueuedImage& image : images) {
     Blob record = image.record;
     if (!public_key.empty()) {

@@ -15,6 +15,7 @@ struct QueuedImage {
   Blob record;  // An encoded input.
   bool is_sealed = false;
   Milliseconds arrived_at{0};
+  std::string model = {};  // It is empty if the publisher has asked for durability.
 };
 
 struct SpoolWork {

@@ -17,9 +17,6 @@ constexpr std::int64_t kWindowResults = 1000;
 constexpr std::int64_t kWindowResultBytes = 4 << 20;
 constexpr Milliseconds kUsualConfirmation{1000};
 constexpr Milliseconds kTimeToSubscribe{1000};
-// With a longer backlog of other messages, a queue might drop results.
-constexpr Milliseconds kShortBacklog{2000};
-constexpr Milliseconds kLongestBacklog{120'000};
 
 // The broker has made up the ID, or one of hyps's own clients has, so it will not come again.
 bool is_random(std::string_view id) {
@@ -46,10 +43,6 @@ bool may_match_results(const std::string& filter) {
   return bus::matches(filter, output) || bus::matches(filter, output + "/short");
 }
 
-bool is_current(const bus::plugin::Session& session, std::int64_t today) {
-  return today - session.seen_day <= (session.may_be_transient ? 1 : bus::plugin::kSessionDays);
-}
-
 }  // namespace
 
 // Only hyps publishes on these topics, and it retains nothing there, so no option has an effect. A
@@ -67,11 +60,13 @@ bool is_restorable(const bus::plugin::Session& session) {
 
 Subscribers::Subscribers(const std::vector<bus::plugin::Session>& restored, const Options& options)
     : window_results_(std::min(kWindowResults, options.max_queued_messages / 2 + 1)),
-      window_bytes_(std::min(kWindowResultBytes, options.max_queued_bytes / 4 + 1)) {
+      window_bytes_(std::min(kWindowResultBytes, options.max_queued_bytes / 4 + 1)),
+      max_other_{options.max_queued_messages / 4, options.max_queued_bytes / 2} {
   for (const auto& session : restored) (subscribers_[session.id] = {session}).is_restored = true;
 }
 
 void Subscribers::set_time(Milliseconds steady, std::int64_t day) {
+  routings_before_tick_ = routings_;
   const bool is_new_second = std::exchange(now_, steady).count() / 1000 != steady.count() / 1000;
   if (std::exchange(today_, day) == day && !is_new_second) return;
   for (auto& [id, one] : subscribers_) {
@@ -80,8 +75,11 @@ void Subscribers::set_time(Milliseconds steady, std::int64_t day) {
     for (const std::string& filter : std::exchange(one.old_filters, {})) one.filters.erase(filter);
   }
   std::erase_if(subscribers_, [&](const auto& entry) {
-    if (is_current(entry.second, day)) return false;
-    abandon(entry.second);
+    const Subscriber& one = entry.second;
+    if (day - one.seen_day <=
+        (one.may_be_transient && one.is_restored ? 1 : bus::plugin::kSessionDays))
+      return false;
+    abandon(one);
     return true;
   });
 }
@@ -114,7 +112,7 @@ bool Subscribers::make_room(std::string_view user, bool gets_results, bool is_tr
   if (oldest->is_connected || (is_transient && !oldest->may_be_transient)) return false;
   if (gets_results && !oldest->may_be_transient &&
       displaced_.size() < bus::plugin::kMaxSessionsPerUser)
-    displaced_.insert(oldest->id);
+    displaced_.insert(oldest->key());
   abandon(*oldest);
   end(*oldest);
   return true;
@@ -127,21 +125,22 @@ bool Subscribers::follow(Subscriber& subscriber) {
   return true;
 }
 
-// Mosquitto keeps a restored session for ever, so its queue must not fill.
+// Mosquitto may keep the session for ever, so its queue must not fill.
 void Subscribers::abandon(const Subscriber& subscriber) {
-  if (subscriber.is_restored) abandoned_.insert(subscriber.id);
+  if (subscriber.gets_results || subscriber.is_restored)
+    abandoned_[subscriber.id] = subscriber.connection;
+}
+
+bool Subscribers::is_abandoned(const Client& client) const {
+  const auto found = abandoned_.find(client.id);
+  return found != abandoned_.end() && found->second == client.connection;
 }
 
 void Subscribers::end(const Subscriber& subscriber) {
   if (subscriber.gets_results && ended_.size() < bus::plugin::kMaxSessionsPerUser)
-    ended_.insert(subscriber.id);
+    ended_.insert(subscriber.key());
   subscribers_.erase(std::string(subscriber.id));
   is_urgent_ = true;
-}
-
-void Subscribers::wait_for_backlog(Subscriber& subscriber) const {
-  const Milliseconds backlog = std::exchange(subscriber.backlog, {});
-  if (backlog > kShortBacklog) subscriber.ready_at = now_ + std::min(backlog, kLongestBacklog);
 }
 
 void Subscribers::see(const Client& client) {
@@ -153,12 +152,12 @@ void Subscribers::see(const Client& client) {
   one->connection = client.connection;
   one->is_connected = true;
   one->is_paused = one->may_be_transient = one->is_restored = false;
-  wait_for_backlog(*one);
   one->seen_day = today_;
   is_urgent_ = true;
 }
 
 bool Subscribers::subscribe(const Client& client, const std::string& filter, int qos) {
+  abandoned_.erase(std::string(client.id));
   // Mosquitto chooses one member of a group for each message, and does not show a plugin which.
   if (constexpr std::string_view kShared = "$share/"; filter.starts_with(kShared)) {
     return client.starts_clean || qos == 0 ||
@@ -182,7 +181,7 @@ bool Subscribers::subscribe(const Client& client, const std::string& filter, int
       return client.starts_clean || !gets_results;
     const std::string id(client.id);
     one = &(subscribers_[id] = {{id, std::string(client.user)}});
-    one->is_new = ended_.erase(id) > 0 || client.starts_clean;
+    one->is_new = ended_.erase(one->key()) > 0 || client.starts_clean;
     one->may_be_transient = client.starts_clean;
     one->gets_results = gets_results;
   }
@@ -212,6 +211,7 @@ void Subscribers::unsubscribe(const Client& client, const std::string& filter) {
 // This never ends a session, because Mosquitto marks a connection as clean when its client replaces
 // it.
 void Subscribers::disconnect(const Client& client) {
+  abandoned_.erase(std::string(client.id));
   Subscriber* one = find(client);
   if (one == nullptr) return;
   if (client.connection != nullptr) one->connection = client.connection;
@@ -236,21 +236,29 @@ void Subscribers::lose_queue(Subscriber& subscriber) {
   subscriber.unconfirmed.clear();
   subscriber.unconfirmed_bytes = 0;
   subscriber.is_full = false;
-  subscriber.backlog = {};
+  subscriber.others_read = subscriber.others;
 }
 
-// A slow client reads a megabyte or 1,000 messages per second.
 void Subscribers::note_other_message(const Client& client, std::size_t bytes) {
   Subscriber* one = find(client);
-  if (one != nullptr && (!one->is_connected || one->is_full))
-    one->backlog += Milliseconds(1 + bytes / 1000);
+  if (one == nullptr) return;
+  ++one->others.count;
+  one->others.bytes += static_cast<std::int64_t>(bytes);
+}
+
+// Other messages may have filled the session's queue, and Mosquitto would then drop a result.
+bool Subscribers::is_crowded(const Subscriber& subscriber) const {
+  return subscriber.others.count - subscriber.others_read.count > max_other_.count ||
+         subscriber.others.bytes - subscriber.others_read.bytes > max_other_.bytes;
 }
 
 void Subscribers::follow_run(std::int64_t run) {
   if (std::exchange(run_, run) == run) return;
   latest_ = 0;
   for (auto& [id, one] : subscribers_) {
-    confirm_until(one, INT64_MAX);
+    const Volume read = one.others_read;
+    lose_queue(one);
+    one.others_read = read;
     one.position = one.acknowledged = kUnknown;
   }
   is_urgent_ = true;
@@ -277,7 +285,7 @@ std::int64_t Subscribers::begin_result(std::string topic, const bus::plugin::Mar
   for (auto& [id, one] : subscribers_) {
     one.was_offered = one.has_taken = one.is_forbidden = false;
     if (mark.is_repeat && one.position >= mark.after && one.position < mark.number &&
-        needs_probe(one) && is_ready(one) && queues(one, result_->topic))
+        (needs_probe(one) || is_crowded(one)) && is_ready(one) && queues(one, result_->topic))
       result_->only_for = id;
   }
   return ++routings_;
@@ -287,16 +295,18 @@ bool Subscribers::take(Subscriber& subscriber) {
   const bus::plugin::Mark& mark = result_->mark;
   subscriber.was_offered = true;
   subscriber.is_paused =
-      subscriber.is_paused || (!subscriber.is_connected && subscriber.backlog > kShortBacklog);
+      subscriber.is_paused || (!subscriber.is_connected && is_crowded(subscriber));
   if (!is_ready(subscriber)) return false;
   if (subscriber.position == kUnknown) return !mark.is_repeat;
   if (subscriber.position < mark.after || subscriber.position >= mark.number) return false;
-  if (result_->only_for.empty() ? needs_probe(subscriber) : result_->only_for != subscriber.id) {
+  if (result_->only_for.empty() ? needs_probe(subscriber) || is_crowded(subscriber)
+                                : result_->only_for != subscriber.id) {
     is_urgent_ = true;
     return false;
   }
   subscriber.position = mark.number;
-  subscriber.unconfirmed.push_back({mark.number, routings_, result_->bytes, now_});
+  subscriber.unconfirmed.push_back(
+      {mark.number, routings_, result_->bytes, now_, subscriber.others, is_crowded(subscriber)});
   subscriber.unconfirmed_bytes += result_->bytes;
   subscriber.is_full = std::ssize(subscriber.unconfirmed) >= window_results_ ||
                        subscriber.unconfirmed_bytes >= window_bytes_;
@@ -344,9 +354,9 @@ void Subscribers::end_result() {
 void Subscribers::resume(const bus::plugin::Resume& resume) {
   follow_run(resume.run);
   latest_ = std::max(latest_, resume.latest);
-  for (const std::string& id : resume.forgotten) {
-    ended_.erase(id);
-    displaced_.erase(id);
+  for (const std::string& key : resume.forgotten) {
+    ended_.erase(key);
+    displaced_.erase(key);
   }
   for (auto& [id, one] : subscribers_) {
     const auto found = resume.acknowledged.find(one.id);
@@ -360,13 +370,14 @@ void Subscribers::resume(const bus::plugin::Resume& resume) {
 
 void Subscribers::confirm_until(Subscriber& subscriber, Position number) {
   auto& unconfirmed = subscriber.unconfirmed;
-  for (; !unconfirmed.empty() && unconfirmed.front().number <= number; unconfirmed.pop_front())
+  for (; !unconfirmed.empty() && unconfirmed.front().number <= number; unconfirmed.pop_front()) {
     subscriber.unconfirmed_bytes -= unconfirmed.front().bytes;
+    subscriber.others_read = unconfirmed.front().others;
+  }
   if (!subscriber.is_full || 2 * std::ssize(unconfirmed) > window_results_ ||
       2 * subscriber.unconfirmed_bytes > window_bytes_)
     return;
   subscriber.is_full = false;
-  wait_for_backlog(subscriber);
   is_urgent_ = true;
 }
 
@@ -374,8 +385,18 @@ void Subscribers::confirm_until(Subscriber& subscriber, Position number) {
 void Subscribers::confirm(std::int64_t routing) {
   for (auto& [id, one] : subscribers_) {
     const auto found = std::ranges::lower_bound(one.unconfirmed, routing, {}, &Delivery::routing);
-    if (one.is_connected && found != one.unconfirmed.end() && found->routing == routing)
+    if (!one.is_connected || found == one.unconfirmed.end() || found->routing != routing) continue;
+    if (!found->may_be_dropped || routing <= routings_before_tick_) {
       confirm_until(one, found->number);
+      continue;
+    }
+    // It was freed at once, so it never went into the queue.
+    one.position = found->number - 1;
+    for (; !one.unconfirmed.empty() && one.unconfirmed.back().number > one.position;
+         one.unconfirmed.pop_back())
+      one.unconfirmed_bytes -= one.unconfirmed.back().bytes;
+    one.is_full = false;
+    one.ready_at = now_ + kUsualConfirmation;
   }
 }
 

@@ -51,10 +51,8 @@ class Subscribers {
   // No client's queue holds the message of this routing any more.
   void confirm(std::int64_t routing);
 
-  // Whether this is a restored session that has ended without its client.
-  [[nodiscard]] bool is_abandoned(const Client& client) const {
-    return client.connection == nullptr && abandoned_.contains(client.id);
-  }
+  // Whether the plugin has ended this absent client's session, which Mosquitto still has.
+  [[nodiscard]] bool is_abandoned(const Client& client) const;
   // It is empty unless a persistent session has this client ID.
   [[nodiscard]] std::string_view user_of(std::string_view id) const;
   [[nodiscard]] bus::plugin::Report report() const;
@@ -63,11 +61,17 @@ class Subscribers {
   bool take_urgency() { return std::exchange(is_urgent_, false); }
 
  private:
+  struct Volume {
+    std::int64_t count = 0;
+    std::int64_t bytes = 0;
+  };
   struct Delivery {
     Position number;
     std::int64_t routing;
     std::int64_t bytes;
     Milliseconds time;
+    Volume others;  // They precede it in the queue.
+    bool may_be_dropped;
   };
   struct Subscriber : bus::plugin::Session {
     bool is_connected = false;
@@ -82,8 +86,9 @@ class Subscribers {
     std::int64_t unconfirmed_bytes = 0;
     bool is_full = false;         // It takes no results until half of those are confirmed.
     std::int64_t last_alone = 0;  // The latest routing that went to no other client.
-    // An estimate of the time that its client will need for the other messages in its queue.
-    Milliseconds backlog{0};
+    // All its other messages, and those that it has read, because a later result is confirmed.
+    Volume others = {};
+    Volume others_read = {};
     Milliseconds ready_at{0};
     // These three refer to the result that is being routed.
     bool was_offered = false;
@@ -103,22 +108,24 @@ class Subscribers {
   bool follow(Subscriber& subscriber);
   void abandon(const Subscriber& subscriber);
   void end(const Subscriber& subscriber);
-  void wait_for_backlog(Subscriber& subscriber) const;
   static void lose_queue(Subscriber& subscriber);
   void confirm_until(Subscriber& subscriber, Position number);
   void follow_run(std::int64_t run);
   bool take(Subscriber& subscriber);
+  [[nodiscard]] bool is_crowded(const Subscriber& subscriber) const;
   [[nodiscard]] bool needs_probe(const Subscriber& subscriber) const;
   [[nodiscard]] bool is_ready(const Subscriber& subscriber) const;
 
   const std::int64_t window_results_;
   const std::int64_t window_bytes_;
+  const Volume max_other_;
   std::map<std::string, Subscriber, std::less<>> subscribers_;  // By client ID.
   std::set<std::string> ended_;
   std::set<std::string> displaced_;
-  std::set<std::string, std::less<>> abandoned_;
+  std::map<std::string, const void*, std::less<>> abandoned_;  // With their last connections.
   std::optional<Result> result_;
   std::int64_t routings_ = 0;
+  std::int64_t routings_before_tick_ = 0;
   std::int64_t departures_ = 0;
   std::int64_t run_ = 0;
   Position latest_ = 0;

@@ -171,6 +171,7 @@ class Operation(unittest.TestCase):
 
     def test_every_node_gives_the_events_and_home_assistants_topics(self):
         with Site(("hub", "manager", "worker", "gateway")) as site:
+            site.hub_environment = {"HYPS_HOME_ASSISTANT": "true"}
             site.heal()
             site.deploy()
             topics = "hyps/camera/door/events", "hyps/shapes/events", "homeassistant/device/+/state"

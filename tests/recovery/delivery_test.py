@@ -140,6 +140,20 @@ class Results(Case):
         self.expect(subscriber, self.compute(1))
         self.assertLess(len(subscriber.outcomes), 220)
 
+    def test_a_subscriber_whose_queue_is_full_of_other_messages_misses_no_result(self):
+        self.start(broker="max_queued_bytes 3000000\nmax_inflight_messages 1\n")
+        subscriber, healthy = self.subscribe(), self.subscribe()
+        subscriber.client.subscribe("other", 1)
+        self.wait_until_kept(2)
+        subscriber.may_read.clear()
+        for _ in range(40):
+            healthy.client.publish("other", json.dumps({"x": "x" * 400_000}), 1).wait_for_publish()
+        digests = self.compute(10)
+        self.expect(healthy, digests)
+        eventually(lambda: self.broker()["messages_dropped"] > 0)
+        subscriber.may_read.set()
+        self.expect(subscriber, digests)
+
     def test_a_thousand_sessions_are_kept_and_ending_one_is_an_incident(self):
         site = self.start()
         for number in range(1000):

@@ -56,6 +56,8 @@ struct Session {
   bool may_be_transient = false;
   bool gets_results = true;  // The hub hears only of such sessions.
 
+  // Two users can have the same ID at different control nodes.
+  [[nodiscard]] std::string key() const { return user.empty() ? id : id + '\0' + user; }
   bool operator==(const Session&) const = default;
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Session, id, user, filters, seen_day, acknowledged,
@@ -66,8 +68,8 @@ struct Report {
   Position latest = 0;                  // The latest result that the broker has heard of.
   std::set<Position> wants_after = {};  // Sessions are ready for the results after these.
   std::vector<Session> sessions = {};
-  std::vector<std::string> ended = {};      // The IDs of sessions that their clients have given up.
-  std::vector<std::string> displaced = {};  // The IDs of sessions that exceeded their user's limit.
+  std::vector<std::string> ended = {};  // The keys of sessions that their clients have given up.
+  std::vector<std::string> displaced = {};  // The keys of those that exceeded their user's limit.
   bool keeps_sessions = false;              // The broker has a lasting folder.
   std::string access = {};  // Whom the gate admits, as in the hub's status. Empty without a gate.
   std::int64_t max_packet_bytes = INT64_MAX;

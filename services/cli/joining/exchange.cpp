@@ -130,7 +130,7 @@ Result<std::string> own_claim(const fs::path& file) {
   const mode_t mask = ::umask(S_IRWXG | S_IRWXO);
   const Status written = write_file(file, created);
   ::umask(mask);
-  HYPS_CHECK(written);
+  if (!written) return written.error();
   return created;
 }
 

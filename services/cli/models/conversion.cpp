@@ -110,7 +110,7 @@ Result<fs::path> convert(const fs::path& folder, const cnn::Shape& input) {
   const fs::path place =
       cache_folder("converted") / digest_of(fs::canonical(folder, error).native()).hex();
   const fs::path file = place / stamp / "model.onnx";
-  create_private_folder(place.parent_path());
+  error = create_private_folder(place.parent_path());
   if (hold(file)) return file;
   fs::create_directories(place, error);
   const Descriptor lock = Descriptor::for_writing(place.string() + ".lock", O_CREAT, 0666);

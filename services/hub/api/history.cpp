@@ -17,6 +17,7 @@ namespace hyps::hub {
 namespace {
 
 constexpr std::size_t kResultsPerPage = 16;
+constexpr std::size_t kMaxPendingScans = 16;
 constexpr std::size_t kEntriesPerPage = 64;
 constexpr std::size_t kPageBytes = std::size_t{1} << 20U;  // A larger result has a page to itself.
 
@@ -99,6 +100,9 @@ void begin_page(const State& s, Io& io, const ModelName& model, std::uint64_t af
     add_kept_jobs(s, model, after, *page);
     return read_page(s, io, page, reply);
   }
+  // Subscribers' repeats wait in the same queue.
+  if (io.pending_scans() >= kMaxPendingScans)
+    return reply(Error{ErrorKind::overloaded, "the hub's disk is busy; try again later"});
   read_outbox(
       io, read_until, kEntriesPerPage,
       [&s, &io, model, after, page, reply](const OutboxPage& entries) {

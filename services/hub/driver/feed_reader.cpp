@@ -15,7 +15,9 @@ FeedReader::FeedReader(const State& state, std::string secret,
                        std::function<void(const Event&)> take)
     : s_(state), secret_(std::move(secret)), take_(std::move(take)) {
   taken_.rules.is_known = true;
-  if (const auto key = seal::public_key_of(secret_)) taken_.rules.public_key = to_hex(*key);
+  // While a store is being decrypted, its key only opens what was sealed before.
+  if (const auto key = seal::public_key_of(secret_); key && s_.config.store_encrypted)
+    taken_.rules.public_key = to_hex(*key);
 }
 
 void FeedReader::on_connected(bus::Session& session, std::uint64_t seed) {

@@ -6,8 +6,9 @@ namespace hyps::hub {
 namespace {
 
 // Beyond this many jobs in memory, each sender keeps only its next ones there. Beyond twice as
-// many, senders share a lane, because clients choose their names.
+// many, every job is parked, and further senders share a lane, because clients choose their names.
 constexpr std::size_t kJobsInMemory = 1000;
+constexpr std::size_t kMaxOwnLanes = 64;
 constexpr std::int64_t kJobsPerLoad = 32;
 constexpr std::int64_t kJobsPerHurriedLoad = 1000;
 constexpr Milliseconds kPauseAfterFailedLoad{1000};
@@ -19,15 +20,15 @@ std::optional<DiskLane::Key> Backlog::lane_for(const Job& job) const {
   const DiskLane::Key own = JobTable::sender_of(job);
   const DiskLane::Key shared{job.model(), {DiskLane::kShared, 0}};
   if (s_.jobs.lanes().contains(own)) return own;
-  if (s_.jobs.lanes().contains(shared)) return shared;
   if (s_.jobs.size() <= kJobsInMemory) return {};
   if (s_.jobs.count_in_memory(own) > kJobsPerLoad) return own;
-  return s_.jobs.size() > 2 * kJobsInMemory ? std::optional(shared) : std::nullopt;
+  if (s_.jobs.size() <= 2 * kJobsInMemory) return {};
+  return s_.jobs.lanes().size() < kMaxOwnLanes ? own : shared;
 }
 
 void Backlog::add(Job& job) {
   const auto key = lane_for(job);
-  if (!key) return;
+  if (!key) return fail_without_model(job);
   ParkedJob parked{job.record(), job.image_bytes(), *key};
   store_.evict(job);
   store::Batch batch;
@@ -60,7 +61,8 @@ void Backlog::refill() {
     const auto& [key, lane] = *at;
     const Job* first = s_.jobs.find(lane.first_loaded);
     const bool is_hurried = key.first == hurried_;
-    if (first != nullptr && first->is(JobState::waiting) && !is_hurried) {
+    // Jobs that fail at once stay in memory until their outcomes are synced.
+    if (first != nullptr && !first->is(JobState::running) && !is_hurried) {
       ++at;
     } else if (lane.head == lane.tail) {
       io_.erase({lane_key(key)});
@@ -126,14 +128,17 @@ void Backlog::enqueue(const ParkedJob& parked) {
   if (s_.find_summary(summary.id) != nullptr) return;
   const Milliseconds age(std::max<std::int64_t>(0, s_.now.unix_ms - summary.accepted_unix_ms));
   Job& job = store_.restore(parked.record, {parked.image()}, s_.now.steady - age);
+  lifecycle_.enqueue(job);
+  fail_without_model(job);
+}
+
+void Backlog::fail_without_model(Job& job) {
   const auto* model = s_.models.find(job.model());
   if (model == nullptr) {
     lifecycle_.fail(
         job, {FailureCode::unknown_model, "the model is gone; deploy it and send the input again"});
   } else if (model->state == ModelState::failed) {
     lifecycle_.fail(job, {FailureCode::model_failed, "the model cannot be run: " + model->problem});
-  } else {
-    lifecycle_.enqueue(job);
   }
 }
 

@@ -29,6 +29,7 @@ class Backlog : Rules {
   void write_loaded(const DiskLane::Key& key, DiskLane lane, std::vector<ParkedJob> jobs,
                     std::function<void()> then);
   void enqueue(const ParkedJob& parked);
+  void fail_without_model(Job& job);
 
   JobTable& jobs_;
   JobStore& store_;

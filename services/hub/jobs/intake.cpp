@@ -360,18 +360,22 @@ void Intake::accept(const UserInput& input, JobSummary described, const std::str
   }
   if (models_.note_image(input.model, input.payload.size())) due_.snapshot = true;
   store_.add(std::move(record), input.payload,
-             [this, id, then](const Status& status) { on_written(id, status, then); });
+             [this, id, then, is_replay = !detail.empty()](const Status& status) {
+               on_written(id, status, is_replay, then);
+             });
 }
 
 // The job starts before its sync, which hides the latency of the disk.
-void Intake::on_written(const JobId& id, const Status& status, const Io::OnStatus& then) {
+void Intake::on_written(const JobId& id, const Status& status, bool is_replay,
+                        const Io::OnStatus& then) {
   Job* job = jobs_.find(id);
   if (job == nullptr) return;
   if (!status.ok()) {
     refuse_unstored(*job, status.error());
     return then(status);
   }
-  if (!backlog_.takes(*job)) lifecycle_.enqueue(*job);
+  // A repeated request for a replay looks for its job only in memory.
+  if (is_replay || !backlog_.takes(*job)) lifecycle_.enqueue(*job);
   const auto promise = [this, id, then](const Status& synced) {
     on_synced(id, synced);
     then(synced);

@@ -50,7 +50,7 @@ class Intake : Rules {
   void remember_retained(const UserInput& input, const Digest& image);
   void accept(const UserInput& input, JobSummary described, const std::string& detail,
               const Io::OnStatus& then);
-  void on_written(const JobId& id, const Status& status, const Io::OnStatus& then);
+  void on_written(const JobId& id, const Status& status, bool is_replay, const Io::OnStatus& then);
   void on_synced(const JobId& id, const Status& status);
   void accept_replay(const JobSummary& original, const JobId& id, const Result<Blob>& image,
                      const Io::OnStatus& then);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "common/cluster/security/policy.hpp"
 #include "services/hub/jobs/results.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -45,9 +46,7 @@ void Outbox::restore(const OutboxExtent& extent, std::string_view subscribers) {
   log_.restore(extent);
   saved_ = plugin::decode<decltype(saved_)>(subscribers).value_or(saved_);
   for (const plugin::Session& one : saved_) {
-    // Earlier releases kept one for each user of an ID.
-    plugin::Session& kept = subscribers_.try_emplace(one.id, one).first->second;
-    if (one.seen_day > kept.seen_day) kept = one;
+    plugin::Session& kept = subscribers_[one.key()] = one;
     kept.acknowledged = std::min(kept.acknowledged, extent.latest);
   }
 }
@@ -65,21 +64,36 @@ std::optional<plugin::Mark> Outbox::keep(const Publish& outcome, std::uint64_t s
 }
 
 // A report lists its sessions in the order of their IDs.
-const plugin::Session* Outbox::find_reported(const Broker& broker, const std::string& id) {
+const plugin::Session* Outbox::find_reported(const Broker& broker, const plugin::Session& session) {
   const auto& sessions = broker.report.sessions;
-  const auto found = std::ranges::lower_bound(sessions, id, {}, &plugin::Session::id);
-  return found != sessions.end() && found->id == id ? &*found : nullptr;
+  const auto found = std::ranges::lower_bound(sessions, session.id, {}, &plugin::Session::id);
+  return found != sessions.end() && found->id == session.id && found->user == session.user
+             ? &*found
+             : nullptr;
+}
+
+// As at the gate, a device keeps its session when it gets a password, or one of its own.
+void Outbox::inherit(const plugin::Session& reported) {
+  for (const char* user : {"", certs::kAnonymous, certs::kSharedUser}) {
+    const std::string key = plugin::Session{reported.id, user}.key();
+    const plugin::Session* earlier = lookup(subscribers_, key);
+    if (earlier == nullptr) continue;
+    (subscribers_[reported.key()] = *earlier).user = reported.user;
+    return forget(key, nullptr);
+  }
 }
 
 // Returns the position up to which the subscriber needs nothing.
 Outbox::Position Outbox::track(const plugin::Session& reported, bool is_current) {
-  const auto [entry, is_unknown] = subscribers_.try_emplace(reported.id, reported);
+  const std::string key = reported.key();
+  if (!subscribers_.contains(key)) inherit(reported);
+  const auto [entry, is_unknown] = subscribers_.try_emplace(key, reported);
   plugin::Session& one = entry->second;
   const Position acknowledged = is_current ? reported.acknowledged : plugin::kUnknown;
   const bool is_new = is_unknown || reported.is_new;
   const Position latest = s_.outbox.latest;
   if (is_new) one.acknowledged = acknowledged == plugin::kUnknown ? latest : acknowledged;
-  if (is_new || acknowledged > one.acknowledged) overtaken_.erase(one.id);
+  if (is_new || acknowledged > one.acknowledged) overtaken_.erase(key);
   one.acknowledged = std::max(one.acknowledged, std::min(acknowledged, latest));
   if (is_new) next_save_ = {};
   one.seen_day = day_of(s_.now);
@@ -88,7 +102,7 @@ Outbox::Position Outbox::track(const plugin::Session& reported, bool is_current)
   // Each broker may know other subscriptions of a subscriber that has moved.
   one.filters.clear();
   for (const auto& [node, broker] : brokers_) {
-    const plugin::Session* same = find_reported(broker, one.id);
+    const plugin::Session* same = find_reported(broker, one);
     if (same == nullptr) continue;
     for (const auto& [filter, qos] : same->filters)
       one.filters[filter] = std::max(one.filters[filter], qos);
@@ -96,17 +110,18 @@ Outbox::Position Outbox::track(const plugin::Session& reported, bool is_current)
   return one.acknowledged;
 }
 
-void Outbox::forget(const std::string& id, const char* why) {
+void Outbox::forget(const std::string& key, const char* why) {
+  const plugin::Session* one = lookup(subscribers_, key);
   const auto has_it = [&](const auto& broker) {  // The subscriber may have moved there.
-    return find_reported(broker.second, id) != nullptr;
+    return find_reported(broker.second, *one) != nullptr;
   };
-  if (std::ranges::any_of(brokers_, has_it)) return;
-  const auto ended = subscribers_.extract(id);
-  if (ended.empty() || why == nullptr || ended.mapped().may_be_transient) return;
+  if (one == nullptr || std::ranges::any_of(brokers_, has_it)) return;
+  const auto ended = subscribers_.extract(key);
+  if (why == nullptr || ended.mapped().may_be_transient) return;
   notices_.push_back({.kind = Notice::Kind::results_lost,
                       .job = {},
                       .what = fmt::format("The session of '{}' was ended, because {}",
-                                          id.substr(0, kShownIdBytes), why)});
+                                          ended.mapped().id.substr(0, kShownIdBytes), why)});
 }
 
 void Outbox::on_report(const BrokerReported& event) {
@@ -119,8 +134,8 @@ void Outbox::on_report(const BrokerReported& event) {
   const plugin::Report& report = broker.report = std::move(*decoded);
   const bool is_current = report.run == run();
   bool needs_reply = !is_current || !report.ended.empty();
-  for (const std::string& id : report.displaced) forget(id, "its user had too many sessions");
-  for (const std::string& id : report.ended) forget(id, nullptr);
+  for (const std::string& key : report.displaced) forget(key, "its user had too many sessions");
+  for (const std::string& key : report.ended) forget(key, nullptr);
   for (const plugin::Session& one : report.sessions) {
     if (track(one, is_current) > one.acknowledged || one.is_new) needs_reply = true;
   }
@@ -145,7 +160,7 @@ void Outbox::resume(const std::string& node, std::optional<plugin::Mark> mark) {
   plugin::Resume resume{run(), s_.outbox.latest, {}, broker->second.report.ended};
   std::ranges::copy(broker->second.report.displaced, std::back_inserter(resume.forgotten));
   for (const plugin::Session& reported : broker->second.report.sessions) {
-    if (const plugin::Session* one = lookup(subscribers_, reported.id))
+    if (const plugin::Session* one = lookup(subscribers_, reported.key()))
       resume.acknowledged[one->id] = one->acknowledged;
   }
   Publish message{
@@ -185,21 +200,22 @@ void Outbox::forget_absent() {
   const std::int64_t today = day_of(s_.now);
   for (const auto& [node, broker] : brokers_) {
     for (const plugin::Session& reported : broker.report.sessions) {
-      if (plugin::Session* one = lookup(subscribers_, reported.id)) one->seen_day = today;
+      if (plugin::Session* one = lookup(subscribers_, reported.key())) one->seen_day = today;
     }
   }
   std::vector<std::string> expired;
-  for (const auto& [id, one] : subscribers_) {
+  for (const auto& [key, one] : subscribers_) {
     if (today - one.seen_day > (one.may_be_transient ? 1 : plugin::kSessionDays))
-      expired.push_back(id);
+      expired.push_back(key);
   }
-  for (const std::string& id : expired) forget(id, "it was away for over a week");
+  for (const std::string& key : expired) forget(key, "it was away for over a week");
   std::erase_if(overtaken_, [&](const std::string& key) { return !subscribers_.contains(key); });
 }
 
 void Outbox::note_overtaken(Position deleted) {
-  for (const auto& [id, one] : subscribers_) {
-    if (one.acknowledged >= deleted || !overtaken_.insert(id).second) continue;
+  for (const auto& [key, one] : subscribers_) {
+    if (one.acknowledged >= deleted || !overtaken_.insert(key).second) continue;
+    const std::string& id = one.id;
     io_.log(Log::Level::warn, "outbox.overflowed", {{"subscriber", id}});
     notices_.push_back({.kind = Notice::Kind::results_lost,
                         .job = {},
@@ -237,7 +253,8 @@ void Outbox::update_health() {
         "the broker" + (node.empty() ? "" : " of " + node) + ": " + broker.report.spool_problem;
   }
   if (health.has_plugin) health.access = brokers_.at("").report.access;
-  health.overtaken.assign(overtaken_.begin(), overtaken_.end());
+  for (const std::string& key : overtaken_)
+    health.overtaken.push_back(key.substr(0, key.find('\0')));
   if (std::exchange(health_, health) != health) due_.status = true;
 }
 

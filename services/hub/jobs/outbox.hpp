@@ -31,10 +31,12 @@ class Outbox : Rules {
   };
 
   std::int64_t run();
-  static const bus::plugin::Session* find_reported(const Broker& broker, const std::string& id);
+  static const bus::plugin::Session* find_reported(const Broker& broker,
+                                                   const bus::plugin::Session& session);
+  void inherit(const bus::plugin::Session& reported);
   Position track(const bus::plugin::Session& reported, bool is_current);
   // With a reason, it is an incident.
-  void forget(const std::string& id, const char* why);
+  void forget(const std::string& key, const char* why);
   void resume(const std::string& node, std::optional<bus::plugin::Mark> mark = {});
   void repeat(const std::string& node, Position after);
   void forget_absent();
@@ -46,7 +48,7 @@ class Outbox : Rules {
   Random& random_;
   ResultLog log_;
   std::int64_t run_ = 0;
-  std::map<std::string, bus::plugin::Session> subscribers_;  // By client ID.
+  std::map<std::string, bus::plugin::Session> subscribers_;  // By their keys, like the next.
   std::set<std::string> overtaken_;
   std::vector<bus::plugin::Session> saved_;
   std::map<std::string, Broker> brokers_;  // By BrokerReported::node.

@@ -141,12 +141,29 @@ void Publisher::add(Finished job) {
     job.summary.outbox_number = keep(job, batch);
     if (job.is_unsaved || job.summary.outbox_number != 0)
       batch.puts.emplace_back(job_key(id), encode_job(job));
-    if (!batch.empty()) io_.persist(std::move(batch));
+    write(job, std::move(batch));
   }
   finished_.add(std::move(job), /*is_announced=*/false, s_.now.steady);
   // An older frame may still be unpublished, after a restart or if the bus was full.
   is_frame ? publish_pending() : publish_to_all(id);
   due_.prune = true;
+}
+
+// An absent subscriber depends on these entries, so a full disk only delays them.
+void Publisher::write(const Finished& job, store::Batch batch) {
+  if (batch.empty()) return;
+  if (job.marks->empty()) return io_.persist(std::move(batch));
+  io_.persist_until_done(
+      [this, batch = std::move(batch), record = job_key(job.summary.id), id = job.summary.id,
+       is_retry = std::make_shared<bool>(false)] {
+        store::Batch current = batch;
+        if (!std::exchange(*is_retry, true)) return current;
+        if (!s_.finished.contains(id))
+          std::erase_if(current.puts, [&](const auto& put) { return put.first == record; });
+        current.puts.emplace_back(kOutboxExtent, encode_outbox_extent(s_.outbox));
+        return current;
+      },
+      [] {});
 }
 
 void Publisher::send(const JobSummary& job, Publish message) {
@@ -223,7 +240,7 @@ void Publisher::publish_to_all(const JobId& id) {
   if (!job.marks && job.summary.is_durable && job.summary.outbox_number == 0) {
     store::Batch batch;
     keep(job, batch);
-    if (!batch.empty()) io_.persist(std::move(batch));
+    write(job, std::move(batch));
   }
   for (Publish& message : messages_of(job)) {
     for (const auto& [addressee, mark] : job.marks.value_or(Finished::Marks())) {

@@ -45,6 +45,7 @@ class Publisher : Rules {
   [[nodiscard]] std::vector<Publish> messages_of(const Finished& job) const;
   // Returns the number of the first message in the outbox, or 0.
   std::int64_t keep(Finished& job, store::Batch& batch);
+  void write(const Finished& job, store::Batch batch);
   void keep_and_send(const JobSummary& job, Publish message);
   void send(const JobSummary& job, Publish message);
   void publish_to_all(const JobId& id);

@@ -73,6 +73,7 @@ class Io {
   void read(std::string key, OnRead then, bool in_background = false);
   // A scan sees what the callbacks of earlier ones have written.
   void scan(ScanRecords range, OnScan then);
+  [[nodiscard]] std::size_t pending_scans() const { return scans_.size(); }
   // Why the last write failed. It is empty once one succeeds, or some time after the last retry.
   [[nodiscard]] const std::string& write_problem() const { return write_problem_; }
   [[nodiscard]] std::size_t pending_retries() const { return retries_.size(); }

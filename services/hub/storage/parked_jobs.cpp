@@ -142,7 +142,7 @@ void find_parked_job(const State& s, Io& io, const JobId& id,
 }
 
 Status park_backlog(store::Store& store) {
-  constexpr std::size_t kJobsLeftInMemory = 2000;
+  constexpr std::size_t kJobsLeftInMemory = 1000;
   constexpr std::size_t kMaxLanes = 64;
   constexpr std::size_t kJobsPerSync = 256;
   HYPS_TRY(const auto jobs, list_parkable_jobs(store));

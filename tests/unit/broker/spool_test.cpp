@@ -26,7 +26,7 @@ class Spooling : public testing::Test {
   }
   void publish(const std::string& text) {
     ASSERT_EQ(queue->problem(std::ssize(text), true), "");
-    queue->add({"hyps/net/input", Blob::copy_of(text)});
+    queue->add({"hyps/net/input", Blob::copy_of(text)}, {ModelName("net"), ""});
   }
   void connect() {
     queue->on_taken({++reader, {}, rules});
@@ -134,6 +134,10 @@ TEST_F(Spooling, NothingIsWrittenBeforeAHubHasStatedTheRules) {
   rules = {};
   start();
   publish("first");
+  work(/*is_stopping=*/true);
+  EXPECT_EQ(content(), "");
+  rules = {.is_known = true, .frame_models = {"net"}};
+  connect();
   work(/*is_stopping=*/true);
   EXPECT_EQ(content(), "");
 }

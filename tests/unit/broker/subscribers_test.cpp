@@ -51,7 +51,7 @@ class Following : public testing::Test {
   std::size_t connection = 0;
   Client client{"sub", "", connections.data()};
   std::int64_t run = 7;
-  Subscribers book{{}};
+  Subscribers book{{}, {.max_queued_bytes = 32 << 20}};
   std::map<Position, std::int64_t> routings;
   bool has_neighbour = false;
 };
@@ -155,14 +155,19 @@ TEST_F(Following, OnlyAClientThatReturnsWithoutItsSessionGetsItsQueueAgain) {
   }
 }
 
-TEST_F(Following, ResultsWaitUntilAQueueOfOtherMessagesHasDrained) {
-  book.disconnect(client);
+TEST_F(Following, AResultThatACrowdedQueueDropsIsWantedAgain) {
   book.note_other_message(client, 30'000'000);
   EXPECT_FALSE(route(1));
-  reconnect();
-  EXPECT_EQ(wanted(), kUnknown);
-  book.set_time(Milliseconds(31'000), 100);
+  EXPECT_TRUE(route(1, /*is_repeat=*/true));
+  book.confirm(routings[1]);
+  EXPECT_EQ(acknowledged(), 0);
+  book.set_time(Milliseconds(1000), 100);
   EXPECT_EQ(wanted(), 0);
+  EXPECT_TRUE(route(1, /*is_repeat=*/true));
+  book.set_time(Milliseconds(1001), 100);
+  book.confirm(routings[1]);
+  EXPECT_EQ(acknowledged(), 1);
+  EXPECT_TRUE(route(2));
 }
 
 TEST_F(Following, PassingListenersDisplaceNoSession) {
@@ -173,9 +178,10 @@ TEST_F(Following, PassingListenersDisplaceNoSession) {
     book.subscribe(listener, kOutput, 1);
     book.disconnect(listener);
   }
-  book.set_time({}, 102);
-  ASSERT_EQ(book.to_save().size(), 1U);
-  EXPECT_EQ(book.to_save()[0].id, "sub");
+  Subscribers restarted(book.to_save());
+  restarted.set_time({}, 102);
+  ASSERT_EQ(restarted.to_save().size(), 1U);
+  EXPECT_EQ(restarted.to_save()[0].id, "sub");
 }
 
 TEST_F(Following, ACleanStartEndsTheSessionUnlessMqtt5KeepsIt) {
@@ -231,7 +237,8 @@ TEST_F(Following, OnlyAUsersOwnSessionsForResultsDisplaceEachOther) {
     visit(std::to_string(2000 - i), "mallory", kOutput);
   }
   EXPECT_EQ(book.report().sessions.size(), 1 + kMaxSessionsPerUser);
-  EXPECT_THAT(book.report().displaced, ElementsAre("2000"));
+  EXPECT_THAT(book.report().displaced, ElementsAre(bus::plugin::Session{"2000", "mallory"}.key()));
+  EXPECT_TRUE(book.is_abandoned({"2000", "mallory", &run}));
 }
 
 TEST_F(Following, ASubscriptionWhoseResultsCannotBeKeptIsRefused) {

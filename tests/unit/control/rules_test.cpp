@@ -133,7 +133,7 @@ TEST(Report, OnlyThreeVotersWithAllCopiesSurviveAFailure) {
   EXPECT_EQ(report_as_follower(full, "id-b", false).leader, "");
 }
 
-TEST(seal::SecretBox, RejectsAnotherSecretAndAnyChange) {
+TEST(SecretBox, RejectsAnotherSecretAndAnyChange) {
   const seal::SecretBox cipher("secret");
   std::string message = cipher.encrypt("confidential");
   EXPECT_THAT(message, testing::Not(HasSubstr("confidential")));

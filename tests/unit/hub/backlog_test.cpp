@@ -3,6 +3,7 @@
 
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/parked_jobs.hpp"
+#include "services/hub/storage/records.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -77,6 +78,21 @@ TEST_F(LongQueue, NewNamesForEachImageDoNotFillTheMemory) {
   EXPECT_EQ(unfinished(), 2300);
 }
 
+TEST_F(LongQueue, TheLaneOfAFailedModelFailsPieceByPiece) {
+  submit(1500);
+  auto model = *w.state().models.find(kNet);
+  model.state = ModelState::failed;
+  ASSERT_TRUE(w.disk.write({{{model_key(kNet), encode_model(model)}}, {}, {}, true}).ok());
+  restart();
+  w.disk_syncs = false;
+  w.request(protocol::Cancel{1, JobId("1000"), {}});
+  w.request(protocol::Cancel{2, JobId("1001"), {}});
+  EXPECT_GT(w.state().jobs.count_parked(), 400);
+  w.disk_syncs = true;
+  w.step(Synced{});
+  EXPECT_EQ(w.answers("1499").at(0)["error_code"], "model_failed");
+}
+
 TEST_F(LongQueue, ParkedJobsCanBeCancelled) {
   submit(1200);
   w.request(protocol::Cancel{1, JobId("1150"), {}});
@@ -103,7 +119,7 @@ TEST_F(LongQueue, TheBacklogOfAnEarlierReleaseIsParkedBeforeItIsRead) {
   }
   for (int crash = 0; crash < 2; ++crash) ASSERT_TRUE(park_backlog(w.disk.now()).ok());
   w.start_hub();
-  EXPECT_LT(w.state().jobs.size(), 2100U);
+  EXPECT_LT(w.state().jobs.size(), 1100U);
   EXPECT_EQ(unfinished(), 2200);
 }
 

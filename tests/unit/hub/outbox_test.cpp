@@ -179,6 +179,20 @@ TEST_F(Subscribed, OneStoredResultServesTheSessionTheHistoryAndItsJob) {
   EXPECT_EQ(w.disk.keys(kOutbox), 0U);
 }
 
+TEST_F(Subscribed, AnotherUserWithTheSameIdAtAnotherNodeDiscardsNothing) {
+  client.user = "alice";
+  connect();
+  run(2);
+  disconnect();
+  compute(5);
+  const bus::plugin::Session other{"sub", "bob", {{kOutput, 1}}, 1, 0, /*is_new=*/true};
+  w.step(BrokerReported{"c2",
+                        Blob::of(bus::plugin::encode(bus::plugin::Report{.sessions = {other}}))});
+  run(3);
+  EXPECT_EQ(w.state().broker.subscribers, 2);
+  EXPECT_EQ(w.state().broker.results_kept, 5);
+}
+
 TEST_F(Subscribed, RetriesStoreAResultOnce) {
   w.broker_acknowledges = false;
   compute(1);
