@@ -6,6 +6,7 @@
 #include <ctime>
 #include <exception>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "common/base/file.hpp"
@@ -149,7 +150,7 @@ std::vector<protocol::Message> Preparation::begin(Milliseconds now) {
                            format_bytes(static_cast<std::int64_t>(limit_bytes_)));
     return {};
   }
-  create_private_folder(folder_);  // If this fails, so does the next step.
+  std::ignore = create_private_folder(folder_);  // If this fails, so does the next step.
   for (const char* name : {"files", "model", "bundles"}) {
     if (const Status made = make(folder_ / name); !made) {
       fail(Cause::passing, made.error().message);

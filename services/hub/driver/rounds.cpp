@@ -1,6 +1,7 @@
 #include "services/hub/driver/rounds.hpp"
 
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "common/base/private_folder.hpp"
@@ -438,7 +439,7 @@ struct Act {
   void operator()(const WriteBackup& e) const {
     hub.ports_.aside("backup", [store = hub.ports_.store, all = hub.backup_folder_, e]() -> Event {
       const auto folder = all / e.name;
-      create_private_folder(all);  // If this fails, so does the backup.
+      std::ignore = create_private_folder(all);  // If this fails, so does the backup.
       const Status written = store->backup(folder);
       return BackupWritten{written.ok() ? Result<std::string>(folder.string())
                                         : Result<std::string>(written.error())};

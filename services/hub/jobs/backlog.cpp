@@ -17,13 +17,13 @@ constexpr Milliseconds kPauseAfterFailedLoad{1000};
 
 std::optional<DiskLane::Key> Backlog::lane_for(const Job& job) const {
   if (!job.is_durable() || job.is_frame() || job.summary().purpose != Purpose::user) return {};
-  const DiskLane::Key own = JobTable::sender_of(job);
-  const DiskLane::Key shared{job.model(), {DiskLane::kShared, 0}};
+  DiskLane::Key own = JobTable::sender_of(job);
   if (s_.jobs.lanes().contains(own)) return own;
   if (s_.jobs.size() <= kJobsInMemory) return {};
   if (s_.jobs.count_in_memory(own) > kJobsPerLoad) return own;
   if (s_.jobs.size() <= 2 * kJobsInMemory) return {};
-  return s_.jobs.lanes().size() < kMaxOwnLanes ? own : shared;
+  if (s_.jobs.lanes().size() >= kMaxOwnLanes) own.second = {DiskLane::kShared, 0};
+  return own;
 }
 
 void Backlog::add(Job& job) {

@@ -7,6 +7,7 @@
 
 #include "common/base/encoding.hpp"
 #include "common/base/json.hpp"
+#include "common/cluster/messaging/broker_plugin.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -83,12 +84,9 @@ Blob pack_outbox_entries(const std::vector<OutboxEntry>& entries) {
 Blob encode_outbox_extent(const OutboxExtent& extent) { return Blob::of(dump(extent)); }
 
 Result<OutboxExtent> read_outbox_extent(const store::Store& store) {
-  try {
-    if (const auto record = store.get(kOutboxExtent))
-      return nlohmann::json::parse(record->text()).get<OutboxExtent>();
-  } catch (
-      const nlohmann::json::exception&) {  // NOLINT(bugprone-empty-catch): it is counted again.
-  }
+  const auto stored = store.get(kOutboxExtent);
+  if (const auto known = bus::plugin::decode<OutboxExtent>(stored ? stored->text() : ""))
+    return *known;
   OutboxExtent extent;
   HYPS_CHECK(store.scan_keys(kOutbox, [&](std::string_view key) {
     const auto record = store.get(key);
