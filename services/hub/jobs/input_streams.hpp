@@ -19,8 +19,10 @@ class InputStreams : Rules {
     std::int64_t synced = 0;  // The serial of its latest image that has a job or a refusal.
     std::int64_t use = 0;     // Orders the streams by their latest image.
     std::int64_t seen = 0;    // Like `synced`, but it does not wait for the disk.
+    std::map<std::int64_t, Failure> refusals = {};  // By serial. They follow `synced`.
   };
 
+  void write_refusal(std::int64_t id, std::int64_t serial, const Failure& why);
   void save(std::int64_t id, std::int64_t serial);
 
   Intake& intake_;

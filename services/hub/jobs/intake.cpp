@@ -222,18 +222,27 @@ Intake::Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& l
       lifecycle_(lifecycle),
       backlog_(backlog) {}
 
-void Intake::on_user_input(const UserInput& input, const JobId& default_id) {
+void Intake::on_user_input(const UserInput& input, const Receipt& receipt) {
   const JobSummary job = describe(input);
-  find_parked_job(s_, io_, job.id, [this, input, job, default_id](const ParkedJob* parked) {
-    admit(input, job, default_id, parked);
+  find_parked_job(s_, io_, job.id, [this, input, job, receipt](const ParkedJob* parked) {
+    admit(input, job, receipt, parked);
   });
 }
 
-void Intake::admit(const UserInput& input, JobSummary job, const JobId& default_id,
+void Intake::admit(const UserInput& input, JobSummary job, const Receipt& receipt,
                    const ParkedJob* parked) {
   job.is_durable = is_durable(s_, input);
   const Asker asker = asker_of(s_, input);
-  if (const auto fault = fault_of(s_, input)) return refuse(job, asker, *fault);
+  const auto turn_down = [&](const Failure& why) {
+    if (!receipt.write_refusal) return refuse(job, asker, why);
+    receipt.write_refusal(why);
+    io_.sync([this, job, asker, why](const Status&) {
+      refuse(job, asker, why);
+      io_.sync([](const Status&) {});  // The outbox may now have the only copy.
+    });
+  };
+  if (receipt.refusal) return turn_down(*receipt.refusal);
+  if (const auto fault = fault_of(s_, input)) return turn_down(*fault);
   if (input.begins_stream) models_.demand(input.model).expect_stream(s_.now.steady);
   const Digest image = job.image = digest_of(input.payload.bytes());
   const std::string* retained =
@@ -247,19 +256,18 @@ void Intake::admit(const UserInput& input, JobSummary job, const JobId& default_
     parked = nullptr;
   }
   const bool is_named = !job.id.empty();
-  if (!is_named) job.id = default_id;
+  if (!is_named) job.id = receipt.job;
   if (!job.id.empty() && answer_repeated(input, job, parked)) return;
   if (!is_named) job.id = {};  // A refusal names no job.
   if (const auto reason = refusal_reason(s_, input.model, input.source, job.is_durable))
-    return refuse(job, asker, *reason);
+    return turn_down(*reason);
   const std::int64_t rate = s_.config.user_jobs_per_second;
   if (rate > 0 && !input.has_waited && !allowance_.take(input.user, rate, s_.now.steady)) {
-    return refuse(job, asker,
-                  {FailureCode::rate_limited,
-                   fmt::format("{} sent more than {} images per second",
-                               input.user.empty() ? "anonymous clients" : input.user, rate)});
+    return turn_down({FailureCode::rate_limited,
+                      fmt::format("{} sent more than {} images per second",
+                                  input.user.empty() ? "anonymous clients" : input.user, rate)});
   }
-  if (!is_named) job.id = default_id;
+  if (!is_named) job.id = receipt.job;
   accept(input, std::move(job), {}, [](const Status&) {});
   if (may_be_ignored(input)) remember_retained(input, image);
 }

@@ -24,14 +24,20 @@ inline constexpr const char* kViolationError =
 // What every outcome says about this input, including the name and job ID in a JSON payload.
 JobSummary describe(const UserInput& input);
 
+// What makes the outcome of an image the same each time that a broker delivers it.
+struct Receipt {
+  JobId job = {};                       // Its job gets this ID, unless the input names one.
+  std::optional<Failure> refusal = {};  // From an earlier delivery.
+  std::function<void(const Failure&)> write_refusal = {};  // It is published after the next sync.
+};
+
 class Intake : Rules {
  public:
   Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
          Backlog& backlog);
 
   void restore(std::map<std::string, std::string> retained) { retained_ = std::move(retained); }
-  // The job gets `default_id`, or else a random one, unless the input names its ID.
-  void on_user_input(const UserInput& input, const JobId& default_id = {});
+  void on_user_input(const UserInput& input, const Receipt& receipt = {});
   void on_replay(const Peer& peer, const protocol::Replay& replay);
   void on_cancel(const Peer& peer, const protocol::Cancel& cancel);
   // Starts a spot check or a recomputation, ahead of all waiting jobs. If its image cannot be
@@ -43,7 +49,7 @@ class Intake : Rules {
   JobId new_job_id();
   void refuse(const JobSummary& job, const Asker& asker, const Failure& why);
   void refuse_unstored(const Job& job, const Error& error);
-  void admit(const UserInput& input, JobSummary job, const JobId& default_id,
+  void admit(const UserInput& input, JobSummary job, const Receipt& receipt,
              const ParkedJob* parked);
   bool answer_repeated(const UserInput& input, const JobSummary& job, const ParkedJob* parked);
   void cancel_loaded(const Peer& peer, const protocol::Cancel& cancel);

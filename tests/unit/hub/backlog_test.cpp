@@ -145,6 +145,24 @@ TEST_F(LongQueue, ADeliveryMakesOneJobWhereverTheHubDies) {
   EXPECT_EQ(unfinished(), 0);
 }
 
+TEST_F(LongQueue, AnImageWhoseRefusalIsPublishedIsNeverAccepted) {
+  const QueuedInput delivery{77, 1, UserInput{kNet, Blob::copy_of("image"), "j", {}, {}}};
+  w.step(DiskFree{1, 1 << 30});
+  w.disk_syncs = false;
+  w.step(delivery);
+  EXPECT_TRUE(w.answers("j").empty());
+  ASSERT_TRUE(w.disk.sync().ok());
+  w.step(Synced{});
+  w.disk_syncs = true;
+  w.crash_hub();
+  w.start_hub();
+  w.step(delivery);
+  ASSERT_EQ(w.answers("j").size(), 2U);
+  EXPECT_EQ(w.answers("j")[0], w.answers("j")[1]);
+  EXPECT_EQ(unfinished(), 0);
+  EXPECT_EQ(w.disk.keys(kInputStreams), 1U);
+}
+
 TEST(QueryFloods, TheSurplusIsRefusedAndOtherClientsAreServed) {
   World w;
   const auto is_refused = [&](const std::string& topic) {
