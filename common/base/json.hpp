@@ -6,7 +6,7 @@
 
 namespace hyps {
 
-// Throws as nlohmann::json::parse does.
+// Both have the limits of json_reader.hpp. This one throws nlohmann::json::exception.
 nlohmann::json parse_json(std::string_view text);
 // Of what is no JSON a value that is_discarded().
 nlohmann::json parse_json_or_discard(std::string_view text);

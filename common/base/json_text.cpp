@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/base/json_reader.hpp"
+
 namespace hyps {
 
 namespace {
@@ -49,7 +51,9 @@ std::string dump(const nlohmann::json& value) {
 }
 
 bool is_json_object(std::string_view text) {
-  return text.starts_with('{') && nlohmann::json::accept(text);
+  nlohmann::json empty;
+  const auto nothing = [](std::size_t /*depth*/, const std::string& /*key*/) { return false; };
+  return text.starts_with('{') && read_json(text, empty, {.keeps = nothing}).ok();
 }
 
 }  // namespace hyps

@@ -14,6 +14,9 @@ std::string printable(std::string_view text, std::string_view kept) {
     const bool is_control = code < 0x20 || (code >= 0x7f && code < 0xa0);
     if (!is_control || kept.find(bytes) != std::string_view::npos) {
       result += bytes;
+    } else if (code >= 0x7f) {
+      // JSON leaves these unescaped, and stays valid with this form.
+      result += "\\u00" + to_hex(bytes.substr(bytes.size() - 1));
     } else {
       for (const char& byte : bytes) result += "\\x" + to_hex(std::string_view(&byte, 1));
     }

@@ -7,7 +7,8 @@
 namespace hyps {
 
 // Replaces control characters and invalid UTF-8 with escapes such as \x1b. The characters in `kept`
-// are left unchanged. Applying it twice changes nothing more.
+// are left unchanged. Applying it twice changes nothing more, and one line of JSON keeps its
+// values.
 std::string printable(std::string_view text, std::string_view kept = {});
 
 }  // namespace hyps

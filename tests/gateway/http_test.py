@@ -122,9 +122,10 @@ class Http(unittest.TestCase):
             self.fails(400, "needs 2 values", *request(data=data))
         for text in "", "[]", '{"inputs": [7]}', "[" * 100000 + "]" * 100000:
             self.fails(400, "not a KServe", "/v2/models/two/infer", text)
-        self.fails(400, "send binary", "/v2/models/two/infer", "[" * 500000)
+        self.fails(400, "nested too deeply", "/v2/models/two/infer", "[" * 500000)
+        self.fails(400, "too many values; send binary", "/v2/models/two/infer", "[" + "0," * (7 << 20))
         self.fails(400, "not a KServe", "/v2/models/two/infer", "\n" * (14 << 20) + "x")
-        self.fails(400, "exceeds 4096 bytes", *request(name='\\",' * (1 << 20)))
+        self.fails(400, "is too long", *request(name='\\",' * (1 << 20)))
         status = Path(f"/proc/{site.processes['gateway'].pid}/status").read_text()
         if "ASAN_OPTIONS" not in site.environment:  # The sanitizer retains freed memory.
             self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]), 120_000)

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "common/base/json.hpp"
+
 namespace hyps::bus::plugin {
 
 inline constexpr const char* kReportTopic = "hyps/hub/broker";  // A retained Report.
@@ -99,7 +101,7 @@ inline std::string encode(const nlohmann::json& message) {
 template <typename Message>
 std::optional<Message> decode(std::string_view text) {
   try {
-    return nlohmann::json::parse(text).get<Message>();
+    return parse_json(text).get<Message>();
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }

@@ -11,6 +11,8 @@
 
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
+#include "common/base/yaml/yaml_reader.hpp"
+#include "common/base/yaml/yaml_text.hpp"
 #include "common/base/yaml_spaces.hpp"
 
 namespace hyps::runtime {
@@ -22,13 +24,6 @@ constexpr const char* kUnset = "\"\"";
 
 Error bad_value(const std::string& value, const std::string& wanted) {
   return {ErrorKind::invalid, fmt::format("'{}' is not {}", value, wanted)};
-}
-
-// As YAML reads it back, whatever is in it.
-std::string yaml_text(const std::string& text) {
-  YAML::Emitter out;
-  out << YAML::DoubleQuoted << text;
-  return out.c_str();
 }
 
 std::string environment_name(const std::string& key) {
@@ -49,10 +44,10 @@ std::string key_of_option(const std::string& option) {
 }  // namespace
 
 void Schema::text(std::string key, std::string* target, std::string doc) {
-  fields_.push_back({std::move(key), std::move(doc), yaml_text(*target),
+  fields_.push_back({std::move(key), std::move(doc), yaml_quoted(*target),
                      [target](const std::string& value) -> Result<std::string> {
                        *target = value;
-                       return yaml_text(value);
+                       return yaml_quoted(value);
                      }});
 }
 
@@ -66,11 +61,11 @@ void Schema::list(std::string key, std::string* target, std::string doc) {
       items.push_back(item.substr(first, item.find_last_not_of(" \t\"") + 1 - first));
     }
     *target = fmt::format("{}", fmt::join(items, ","));
-    return yaml_text(*target);
+    return yaml_quoted(*target);
   };
   fields_.push_back({.key = std::move(key),
                      .doc = std::move(doc),
-                     .value = yaml_text(*target),
+                     .value = yaml_quoted(*target),
                      .set = set,
                      .is_list = true});
 }
@@ -84,18 +79,18 @@ void Schema::secret(const std::string& key, std::string* target, const std::stri
     if (path.empty()) return std::string(kUnset);
     HYPS_TRY(const std::string text, read_text_file(path, kMaxConfigBytes));
     *target = text.substr(0, text.find_first_of("\r\n"));
-    return yaml_text(path);
+    return yaml_quoted(path);
   };
   fields_.push_back({key, doc, kUnset, set, true});
   fields_.push_back({key + "_file", "File whose first line is " + key, kUnset, read});
 }
 
 void Schema::file(std::string key, std::string* target, std::string doc) {
-  fields_.push_back({std::move(key), std::move(doc), yaml_text(*target),
+  fields_.push_back({std::move(key), std::move(doc), yaml_quoted(*target),
                      [target](const std::string& path) -> Result<std::string> {
                        if (!path.empty()) HYPS_CHECK(read_text_file(path, kMaxConfigBytes));
                        *target = path;
-                       return yaml_text(path);
+                       return yaml_quoted(path);
                      }});
 }
 
@@ -181,7 +176,7 @@ bool Schema::is_secret(const std::string& key) const {
 
 Status Schema::load_yaml(const std::string& text, const std::string& where) {
   try {
-    const YAML::Node root = YAML::Load(with_plain_spaces(text));
+    const YAML::Node root = parse_yaml_document(with_plain_spaces(text));
     if (root.IsNull()) return {};
     if (!root.IsMap())
       return Error{ErrorKind::invalid, where + ": write one `key: value` per line"};

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/base/json.hpp"
+#include "common/base/json_reader.hpp"
 #include "common/base/printable.hpp"
 #include "common/model/pretrained/architectures.hpp"
 
@@ -43,6 +43,13 @@ Architecture architecture_of(const nlohmann::json& values) {
                                          printable(name.substr(0, 100)))};
 }
 
+nlohmann::json values_in(std::string_view config) {
+  nlohmann::json values;
+  const Status read = read_json(config, values);
+  if (!read) throw read.error().about("config.json is not a JSON object");
+  return values;
+}
+
 cnn::Shape checked_input(const Config& config, cnn::Shape input) {
   if (input.empty()) {
     const std::int64_t side = config.count("image_size", 224);
@@ -57,7 +64,7 @@ cnn::Shape checked_input(const Config& config, cnn::Shape input) {
 }  // namespace
 
 Status check_architecture(std::string_view config) try {
-  architecture_of(parse_json_or_discard(config));
+  architecture_of(values_in(config));
   return {};
 } catch (const Error& error) {
   return error;
@@ -65,7 +72,7 @@ Status check_architecture(std::string_view config) try {
 
 Result<cnn::Graph> build(std::string_view config, const std::vector<Blob>& safetensors,
                          const cnn::Shape& input, const Spill& spill) try {
-  const nlohmann::json values = parse_json_or_discard(config);
+  const nlohmann::json values = values_in(config);
   const auto [name, add_layers] = architecture_of(values);
   const cnn::Shape shape = checked_input(Config(values), input);
   Weights weights(safetensors, spill);

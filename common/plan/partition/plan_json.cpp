@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "common/base/json_reader.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 
@@ -13,17 +14,17 @@ namespace hyps::partition {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = nlohmann::json;
+using OrderedJson = nlohmann::ordered_json;
 
 constexpr int kVersion = 1;
-constexpr int kMaxDepth = 8;
 
 const char* name_of_unit(Threshold::Unit unit) {
   return unit == Threshold::Unit::parameters ? "parameters" : "bytes";
 }
 
-Json to_json(const std::vector<cnn::Value>& values) {
-  Json list = Json::array();
+OrderedJson to_json(const std::vector<cnn::Value>& values) {
+  OrderedJson list = OrderedJson::array();
   for (const auto& value : values) {
     list.push_back(
         {{"name", value.name}, {"type", cnn::to_string(value.type)}, {"shape", value.shape}});
@@ -31,15 +32,15 @@ Json to_json(const std::vector<cnn::Value>& values) {
   return list;
 }
 
-Json replication_json(const Replication& replication) {
+OrderedJson replication_json(const Replication& replication) {
   using enum Replication::Mode;
   return {{"mode", to_string(replication.mode == all ? majority : replication.mode)},
           {"replicas", replication.replicas},
           {"quorum", replication.quorum}};
 }
 
-Json to_json(const Partition& partition) {
-  Json json;
+OrderedJson to_json(const Partition& partition) {
+  OrderedJson json;
   json["name"] = partition.name.text;
   json["kind"] = to_string(partition.kind);
   json["safe_zone"] = partition.safe_zone;
@@ -294,52 +295,28 @@ Result<Threshold> read_threshold(const Json& json) {
   return Threshold{*unit, value};
 }
 
-// The parser keeps a stack of its own, so depth costs memory, which the text's size must bound.
-bool is_too_deep(const std::string& text) {
-  int depth = 0;
-  bool in_string = false;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (in_string) {
-      if (c == '\\') ++i;
-      if (c == '"') in_string = false;
-    } else if (c == '"') {
-      in_string = true;
-    } else if (c == '[' || c == '{') {
-      if (++depth > kMaxDepth) return true;
-    } else if (c == ']' || c == '}') {
-      --depth;
-    }
-  }
-  return false;
-}
-
 Result<Json> parse(const std::string& text) {
   if (text.size() > kMaxPlanJsonBytes) {
     return Error{ErrorKind::invalid, fmt::format("the plan is {} bytes of JSON; the limit is {}",
                                                  text.size(), kMaxPlanJsonBytes)};
   }
-  if (is_too_deep(text)) {
-    return Error{ErrorKind::invalid, "the plan's JSON is nested too deeply to be a plan"};
-  }
-  try {
-    return Json::parse(text);
-  } catch (const Json::exception& problem) {
-    return Error{ErrorKind::invalid, std::string("the plan is not valid JSON: ") + problem.what()};
-  }
+  Json json;
+  const Status read = read_json(text, json);
+  if (!read) return read.error().about("the plan is not valid JSON");
+  return json;
 }
 
 }  // namespace
 
 std::string to_json(const Plan& plan) {
-  Json json;
+  OrderedJson json;
   json["version"] = kVersion;
   json["model"] = plan.model;
   json["model_digest"] = plan.model_digest.hex();
   json["threshold"] = {{"unit", name_of_unit(plan.threshold.unit)},
                        {"value", plan.threshold.value}};
   if (plan.objective != Objective::latency) json["objective"] = to_string(plan.objective);
-  json["partitions"] = Json::array();
+  json["partitions"] = OrderedJson::array();
   for (const auto& partition : plan.partitions) json["partitions"].push_back(to_json(partition));
   // A V-partition never lists the image, or stored plans would change their IDs (README.md, "Plan
   // JSON").
@@ -347,7 +324,7 @@ std::string to_json(const Plan& plan) {
       plan.partitions[0].outputs.back().name == kPictureTensor)
     json["partitions"][1]["inputs"][0] = json["partitions"][0]["outputs"].back();
   // check() lets only UTF-8 through; a plan that was never checked must not throw here either.
-  return json.dump(1, ' ', false, Json::error_handler_t::replace);
+  return json.dump(1, ' ', false, OrderedJson::error_handler_t::replace);
 }
 
 std::string to_json(const Replication& replication) { return replication_json(replication).dump(); }

@@ -4,6 +4,8 @@
 
 #include <span>
 
+#include "common/base/yaml/yaml_text.hpp"
+
 namespace hyps::answer {
 namespace {
 
@@ -190,14 +192,5 @@ std::string quoted_key(const Layout& layout) {
 }
 
 const char* to_string(BoxCoding box) { return kBoxWords.at(static_cast<std::size_t>(box)); }
-
-std::string yaml_quoted(const std::string& text) {
-  std::string result = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\' || c == '\n') result += '\\';
-    result += c == '\n' ? 'n' : c;
-  }
-  return result + "\"";
-}
 
 }  // namespace hyps::answer

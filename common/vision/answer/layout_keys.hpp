@@ -11,7 +11,6 @@ Status read_layout(const YAML::Node& root, Layout& layout);
 Result<int> read_count(const char* key, const YAML::Node& node, int limit);  // From 1 to `limit`.
 
 const char* to_string(BoxCoding box);
-std::string yaml_quoted(const std::string& text);
 
 // The YAML line for a layout with one choice, in quotes, as messages give it.
 std::string quoted_key(const Layout& layout);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/text.hpp"
+#include "common/base/yaml/yaml_reader.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/image/yaml.hpp"
 
@@ -14,7 +15,7 @@ constexpr const char* kUnreadableLabels =
 
 // Python's lists and dictionaries are YAML once every string has double quotes.
 std::string literal_as_yaml(std::string_view literal) {
-  std::string yaml;
+  std::string yaml = "--- ";  // The scanner then does not read ahead in search of a key's colon.
   char quote = 0;
   for (std::size_t i = 0; i < literal.size(); ++i) {
     const char c = literal[i];
@@ -76,12 +77,13 @@ std::optional<std::string> unquoted_line(const std::string& line) {
   }
   const std::size_t begin = line.find_first_not_of(" \t");
   return line.substr(begin, open - begin) +
-         YAML::Load(literal_as_yaml(line.substr(open, close + 1 - open))).as<std::string>();
+         parse_yaml_document(literal_as_yaml(line.substr(open, close + 1 - open)))
+             .as<std::string>();
 }
 
 Result<std::string> names_as_lines(const std::string& literal) {
   Metadata parsed;
-  if (!read_names(YAML::Load(literal_as_yaml(literal)), parsed) || parsed.names.empty()) {
+  if (!read_names(parse_yaml_document(literal_as_yaml(literal)), parsed) || parsed.names.empty()) {
     return invalid(kUnreadableLabels);
   }
   std::string lines;
@@ -92,7 +94,7 @@ Result<std::string> names_as_lines(const std::string& literal) {
 bool read_property(const std::string& key, const std::string& text, Metadata& out) {
   constexpr std::size_t kMaxBytes = 1U << 20U;
   const auto parsed = [&] {
-    return YAML::Load(text.size() > kMaxBytes ? "" : literal_as_yaml(text));
+    return parse_yaml_document(text.size() > kMaxBytes ? "" : literal_as_yaml(text));
   };
   if (key == "names") return read_names(parsed(), out);
   if (key == "imgsz") return read_image_size(parsed(), out);

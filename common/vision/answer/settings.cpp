@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/base/yaml/yaml_text.hpp"
 #include "common/vision/answer/answer.hpp"
 #include "common/vision/answer/families.hpp"
 #include "common/vision/answer/layout_keys.hpp"

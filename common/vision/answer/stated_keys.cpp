@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "common/base/yaml/yaml_reader.hpp"
 #include "common/vision/image/kinds.hpp"
 #include "common/vision/image/yaml.hpp"
 
@@ -28,7 +29,7 @@ Result<std::string> stated_kind(const YAML::Node& root) {
 
 Result<StatedKeys> stated_keys(const std::string& yaml) {
   return image::parse_yaml(yaml, [&yaml](const YAML::Node& root) -> Result<StatedKeys> {
-    const std::vector<YAML::Node> documents = YAML::LoadAll(yaml);
+    const std::vector<YAML::Node> documents = parse_yaml_documents(yaml);
     for (std::size_t i = 1; i < documents.size(); ++i) {
       if (documents[i].IsNull()) continue;
       return invalid(fmt::format("preprocess line {}: a second document begins; remove its '---'",

@@ -7,6 +7,7 @@
 #include <stdexcept>
 
 #include "common/base/encoding.hpp"
+#include "common/base/json_reader.hpp"
 #include "common/vision/image/payload.hpp"
 
 namespace hyps::image {
@@ -20,26 +21,21 @@ std::string sha256_of(const Blob& file) {
 
 // Keeps nothing else of the document, which may be large or deeply nested.
 void read_keys(std::string_view text, Identity& identity) {
-  using nlohmann::json;
-  constexpr int kMaxDepth = 64;
-  std::string* wanted = nullptr;
-  const auto visit = [&](int depth, json::parse_event_t event, const json& value) {
-    if (depth > kMaxDepth) throw std::length_error("nested too deeply");
-    if (depth != 1) return depth == 0;
-    if (event == json::parse_event_t::key) {
-      wanted = value == "job-id" ? &identity.job_id : nullptr;
-      if (value == "name") wanted = &identity.name;
-      return wanted != nullptr;
-    }
-    if (wanted != nullptr && value.is_string()) *wanted = value.get<std::string>();
-    if (wanted != nullptr && value.is_number_integer()) *wanted = value.dump();
-    return false;
+  constexpr std::size_t kMaxKeptBytes = 1U << 20U;
+  const auto is_wanted = [](std::size_t depth, const std::string& key) {
+    return depth == 1 && (key == "job-id" || key == "name");
   };
-  try {
-    const json rest = json::parse(text, visit);
-  } catch (const std::exception&) {
-    return;  // Malformed JSON may still hold an image, so the keys before the fault count.
-  }
+  // Malformed JSON may still hold an image, so the keys before the fault count.
+  nlohmann::json keys;
+  (void)read_json(text, keys, {.max_tree_bytes = kMaxKeptBytes, .keeps = is_wanted});
+  const auto text_of = [&](const char* key) -> std::string {
+    const auto value = keys.find(key);
+    if (value == keys.end()) return {};
+    if (value->is_number_integer()) return value->dump();
+    return value->is_string() ? value->get<std::string>() : "";
+  };
+  identity.job_id = text_of("job-id");
+  identity.name = text_of("name");
 }
 
 }  // namespace

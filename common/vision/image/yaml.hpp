@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
+#include "common/base/yaml/yaml_reader.hpp"
 
 namespace hyps::image {
 
@@ -64,7 +65,7 @@ auto parse_yaml(const std::string& yaml, const Read& read) -> decltype(read(YAML
                                                  yaml.size())};
   }
   try {
-    const YAML::Node root = YAML::Load(yaml);
+    const YAML::Node root = parse_yaml_document(yaml);
     if (root.IsNull() || root.IsMap()) return read(root);
     return Error{ErrorKind::invalid, "preprocess: expected lines of the form 'key: value'"};
   } catch (const YAML::Exception& error) {

@@ -1,7 +1,7 @@
 # A shared library cannot link the static ones, so it compiles the few files that it needs.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp ../*.cpp)
-foreach(file base/descriptor base/digest base/encoding base/file base/ids base/json base/random cluster/messaging/access
-        cluster/messaging/input_feed cluster/messaging/topics cluster/security/envelope cluster/security/pseudonym cluster/security/secret_box
+foreach(file base/descriptor base/digest base/encoding base/file base/ids base/json base/json_reader base/random
+        cluster/messaging/access cluster/messaging/input_feed cluster/messaging/topics cluster/security/envelope cluster/security/pseudonym cluster/security/secret_box
         cluster/security/certs cluster/security/policy cluster/security/secure_digest cluster/transport/bus cluster/transport/mosquitto_properties
         vision/image/identity vision/image/payload vision/image/signatures)
   list(APPEND sources ${PROJECT_SOURCE_DIR}/common/${file}.cpp)

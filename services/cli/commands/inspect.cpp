@@ -9,6 +9,7 @@
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
+#include "common/base/yaml/yaml_reader.hpp"
 #include "common/model/onnx/metadata.hpp"
 #include "common/vision/answer/families.hpp"
 #include "common/vision/answer/layout_keys.hpp"
@@ -39,7 +40,7 @@ struct Inspection {
 std::string source_of_setting(const std::string& key, const Model& model) {
   if (model.inherited.contains(key)) return model.inherited.at(key);
   if (key == "task" && model.inherited.contains("detector")) return kConfigFile;
-  const YAML::Node stated = YAML::Load(model.yaml);  // load_model() has validated it.
+  const YAML::Node stated = parse_yaml_document(model.yaml);  // load_model() has validated it.
   if (stated[key].IsDefined()) return model.yaml_name;
   if (model.kind_keys.contains(key)) return model.kind;
   if (key == "probability") return "last layer";

@@ -14,6 +14,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
+#include "common/base/yaml/yaml_reader.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "services/cli/cluster/client_connection.hpp"
@@ -167,7 +168,7 @@ bool runs_here(const std::string& service) {
 
 std::string setting_of(const std::string& service, const std::string& key) {
   try {
-    const YAML::Node value = YAML::Load(text_in(file_of(service)))[key];
+    const YAML::Node value = parse_yaml_document(text_in(file_of(service)))[key];
     if (value.IsSequence()) return YAML::Dump(value);
     return value.IsScalar() ? value.Scalar() : "";
   } catch (const YAML::Exception&) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/base/yaml/yaml_reader.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/answer/preprocessing.hpp"
 #include "common/vision/answer/stated_keys.hpp"
@@ -125,7 +126,7 @@ Status read_reading(const answer::StatedKeys& stated, Model& model) {
 void append_keys(const std::string& lines, Model& model) {
   const auto appended = answer::stated_keys(model.yaml + "\n" + lines);
   if (!appended || !appended->names.contains(lines.substr(0, lines.find(':')))) {
-    YAML::Node root = YAML::Load(model.yaml);
+    YAML::Node root = parse_yaml_document(model.yaml);
     root.SetStyle(YAML::EmitterStyle::Block);
     model.yaml = root.IsMap() ? YAML::Dump(root) : "";
   }

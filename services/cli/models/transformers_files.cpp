@@ -10,6 +10,7 @@
 #include "common/api/replies/json.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
+#include "common/base/json_reader.hpp"
 #include "common/base/json_text.hpp"
 #include "common/base/printable.hpp"
 #include "common/vision/answer/labels.hpp"
@@ -112,21 +113,9 @@ void read_model_config(const Json& json, TransformersFiles& files) {
   files.labels = labels_of(names, names.size(), Json());
 }
 
-// Brackets in strings count too.
-int nesting_of(std::string_view text) {
-  int depth = 0;
-  int deepest = 0;
-  for (const char c : text) {
-    if (c == '[' || c == '{') deepest = std::max(deepest, ++depth);
-    if ((c == ']' || c == '}') && depth > 0) --depth;
-  }
-  return deepest;
-}
-
 // Returns null if there is no such file.
 Json json_beside(const std::filesystem::path& model, const char* name) {
   constexpr std::size_t kMaxBytes = 16U << 20U;
-  constexpr int kMaxNesting = 100;  // JSON values are copied recursively.
   std::error_code ignored;
   const auto is_there = [&](const std::filesystem::path& path) {
     return std::filesystem::exists(std::filesystem::symlink_status(path, ignored));
@@ -136,8 +125,10 @@ Json json_beside(const std::filesystem::path& model, const char* name) {
   if (!is_there(folder / name)) return nullptr;
   const auto text = read_file(folder / name, kMaxBytes);
   if (!text) throw std::runtime_error(text.error().message);
-  if (nesting_of(text->text()) > kMaxNesting) throw std::out_of_range("it is nested too deeply");
-  return without_nulls(parse_json(text->text()));
+  Json values;
+  const Status read = read_json(text->text(), values);
+  if (!read) throw std::runtime_error(read.error().message);
+  return without_nulls(values);
 }
 
 }  // namespace

@@ -8,6 +8,8 @@
 
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
+#include "common/base/yaml/yaml_reader.hpp"
+#include "common/base/yaml/yaml_text.hpp"
 #include "common/vision/video/address.hpp"
 #include "services/cli/setup/secrets.hpp"
 
@@ -57,12 +59,11 @@ class SetupReader {
   // With `keys`, only those are allowed, in any letter case and with - or a space for _. Keys that
   // begin with x- then hold anchors, as in a compose file.
   [[nodiscard]] Result<Entries> entries_of(const Entry& parent, const Texts& keys = {}) const {
-    constexpr int kMaxMerged = 100;  // An anchor can refer to itself.
     Entries entries;
+    std::set<std::string> seen;
     std::list<YAML::Node> maps{parent.value};  // Earlier ones override those that they merge.
-    for (int count = 0; !maps.empty(); maps.pop_front()) {
+    for (; !maps.empty(); maps.pop_front()) {
       const YAML::Node& map = maps.front();
-      if (++count > kMaxMerged) return invalid(parent.place + ": << merges too many mappings");
       if (!map.IsMap() && !map.IsNull()) {
         return invalid(
             fmt::format("{}: {} needs lines of the form `NAME: VALUE`, with a space after "
@@ -90,7 +91,7 @@ class SetupReader {
         }
         if (!own.insert(entry.key).second)
           return invalid(fmt::format("{}: '{}' occurs twice", entry.place, entry.key));
-        if (std::ranges::count(entries, entry.key, &Entry::key) == 0) entries.push_back(entry);
+        if (seen.insert(entry.key).second) entries.push_back(entry);
       }
     }
     return entries;
@@ -200,52 +201,76 @@ class SetupReader {
   const Records& present_;
 };
 
-void write_camera(Camera camera, const Records& records, YAML::Emitter& out) {
+// Every reader of YAML gives the result the setting's own type.
+std::string yaml_value(const Setting& row, const std::string& text) {
+  return row.holds<bool, int, double, tracking::Thresholds>() ? text : yaml_text(text);
+}
+
+// One entry of a mapping, whose own entries are the `lines`.
+std::string mapping(const std::string& key, const std::string& lines) {
+  std::string text = yaml_text(key) + (lines.empty() ? ": {}\n" : ":\n");
+  for (const std::string& line : split(lines, '\n')) {
+    if (!line.empty()) text += "  " + line + "\n";
+  }
+  return text;
+}
+
+std::string camera_lines(Camera camera, const Records& records) {
   Camera usual = new_camera(camera.name);
   usual.motion = !camera.motion;  // Its default depends on the model, so it is always written.
   if (camera.url == video::kMqttAddress) usual.confirm = 1;
   if (!camera.webhook.empty()) usual.notifications.picture.clear();  // It is always written too.
   const SettingTexts defaults = texts_of(settings_of(usual));
-  out << YAML::Key << camera.name << YAML::Value << YAML::BeginMap;
+  std::string lines;
   for (const Setting& row : settings_of(camera)) {
     if (row.texts() == defaults.at(row.key)) continue;
-    out << YAML::Key << row.key << YAML::Value;
     if (row.is_collection()) {
-      std::map<std::string, std::string> members;
-      for (const std::string& text : row.texts())
-        members[text.substr(0, text.find('='))] = text.substr(text.find('=') + 1);
-      out << members;
+      std::string members;
+      for (const std::string& text : row.texts()) {
+        const std::size_t equals = text.find('=');
+        members += fmt::format("{}: {}\n", yaml_text(text.substr(0, equals)),
+                               yaml_value(row, text.substr(equals + 1)));
+      }
+      lines += mapping(row.key, members);
       continue;
     }
     const std::string text = with_variables(row, row.texts()[0], camera.name, records.cameras);
-    out << text;
+    lines += row.key + ": " + yaml_value(row, text);
     if (row.key == "address" && text.starts_with('$'))
-      out << YAML::Comment(video::redacted(camera.url));
+      lines += "  # " + printable(video::redacted(camera.url));
+    lines += "\n";
   }
-  out << YAML::EndMap;
+  return lines;
 }
 
-void write_model(const std::string& name, Deployed model, YAML::Emitter& out) {
+std::string model_lines(Deployed model) {
   const SettingTexts given = given_settings(model.options);
-  out << YAML::Key << name << YAML::Value << YAML::BeginMap;
+  std::string lines;
   for (const Setting& row : settings_of(model.options)) {
     const std::string& key = row.key;
     const auto values = given.find(key);
     if (values == given.end()) continue;
-    out << YAML::Key << key << YAML::Value;
-    if (values->second.size() == 1) {
-      out << values->second.front();
-    } else {
-      out << YAML::Flow << values->second;
-    }
+    Texts written;
+    for (const std::string& text : values->second) written.push_back(yaml_value(row, text));
+    lines += written.size() == 1 ? fmt::format("{}: {}", key, written.front())
+                                 : fmt::format("{}: [{}]", key, fmt::join(written, ", "));
     if (key == "file" && model.origin.fingerprint.empty()) {
-      out << YAML::Comment("A guess; the file and further options were not recorded.");
+      lines += "  # A guess; the file and further options were not recorded.";
     } else if (std::error_code ignored; key == "file" && values->second.front().starts_with('/') &&
                                         !std::filesystem::exists(values->second.front(), ignored)) {
-      out << YAML::Comment("This machine has no such file.");
+      lines += "  # This machine has no such file.";
     }
+    lines += "\n";
   }
-  out << YAML::EndMap;
+  return lines;
+}
+
+std::string accelerator_lines(protocol::Accelerator accelerator) {
+  std::string lines;
+  for (const Setting& row : settings_of(accelerator)) {
+    if (!row.texts()[0].empty()) lines += row.key + ": " + yaml_value(row, row.texts()[0]) + "\n";
+  }
+  return lines;
 }
 
 }  // namespace
@@ -254,7 +279,7 @@ Result<Setup> parse_setup(const std::string& text, const std::string& name,
                           const Records& present) {
   const SetupReader reader(name, present);
   try {
-    const std::vector<YAML::Node> documents = YAML::LoadAll(text);
+    const std::vector<YAML::Node> documents = parse_yaml_documents(text);
     if (documents.empty() || documents[0].IsNull()) {
       return invalid(name + " is empty; `hyps export` prints an example");
     }
@@ -270,24 +295,20 @@ Result<Setup> parse_setup(const std::string& text, const std::string& name,
 }
 
 std::string setup_text(const std::map<std::string, Deployed>& models, const Records& records) {
-  YAML::Emitter out;
-  out << YAML::BeginMap << YAML::Key << "models" << YAML::Value << YAML::BeginMap;
-  for (const auto& [name, model] : models) write_model(name, model, out);
-  out << YAML::EndMap;
+  std::string deployed;
+  for (const auto& [name, model] : models) deployed += mapping(name, model_lines(model));
+  std::string text = mapping("models", deployed);
   if (models.contains(records.default_detector)) {
-    out << YAML::Key << "detector" << YAML::Value << records.default_detector;
+    text += "detector: " + yaml_text(records.default_detector) + "\n";
   }
-  std::map<std::string, std::map<std::string, std::string>> servers;
-  for (auto [name, one] : records.accelerators) {
-    for (const Setting& row : settings_of(one)) {
-      if (!row.texts()[0].empty()) servers[name][row.key] = row.texts()[0];
-    }
-  }
-  if (!servers.empty()) out << YAML::Key << "accelerators" << YAML::Value << servers;
-  out << YAML::Key << "cameras" << YAML::Value << YAML::BeginMap;
-  for (const auto& [name, camera] : records.cameras) write_camera(camera, records, out);
-  out << YAML::EndMap << YAML::EndMap;
-  return std::string(out.c_str()) + "\n";
+  std::string servers;
+  for (const auto& [name, one] : records.accelerators)
+    servers += mapping(name, accelerator_lines(one));
+  if (!servers.empty()) text += mapping("accelerators", servers);
+  std::string cameras;
+  for (const auto& [name, camera] : records.cameras)
+    cameras += mapping(name, camera_lines(camera, records));
+  return text + mapping("cameras", cameras);
 }
 
 }  // namespace hyps::cli

@@ -7,6 +7,7 @@
 #include <cmath>
 #include <cstring>
 
+#include "common/base/json_reader.hpp"
 #include "common/model/cnn/npy.hpp"
 #include "common/model/npz/npz.hpp"
 #include "common/vision/answer/task.hpp"
@@ -17,8 +18,8 @@ namespace {
 using cnn::DType;
 
 // Parsed JSON takes many times the memory of its text.
-constexpr std::ptrdiff_t kMaxJsonValues = 400'000;
-constexpr std::size_t kMaxValueBytes = 4096;
+constexpr std::size_t kMaxJsonTreeBytes = 32U << 20U;
+constexpr std::size_t kMaxJsonTokenBytes = 4U << 20U;
 constexpr std::size_t kMaxNesting = 8;
 
 std::string datatype_of(DType type) {
@@ -67,7 +68,7 @@ Result<cnn::Value> value_named(const std::vector<cnn::Value>& values, const std:
     if (value.name == name) return value;
     names += " " + value.name;
   }
-  return invalid("'" + name + "' is unknown; the model has" + names);
+  return invalid(fmt::format("'{:.200}' is unknown; the model has{}", name, names));
 }
 
 // Takes a binary input from the front of `binary`.
@@ -105,35 +106,6 @@ Result<Blob> read_inputs(const DeployedModel& model, const Json& inputs, Blob bi
   if (arrays.size() == 1) return Blob::of(cnn::to_npy(arrays.begin()->second));
   HYPS_TRY(std::string archive, npz::to_npz(arrays));
   return Blob::of(std::move(archive));
-}
-
-// The parser's errors quote all text since the last value, and escape each line break. This
-// therefore shortens white space to one character, and limits the number and size of the values.
-Result<std::string> compact_json(std::string_view text) {
-  std::string compact;
-  std::ptrdiff_t values = 0;
-  std::size_t value_begin = 0;
-  bool is_in_string = false;
-  bool is_escaped = false;
-  for (const char c : text) {
-    if (!is_in_string && (c == ' ' || c == '\n' || c == '\r' || c == '\t')) {
-      if (!compact.ends_with(' ')) compact += ' ';
-      continue;
-    }
-    compact += c;
-    if (c == '"' && !is_escaped) is_in_string = !is_in_string;
-    is_escaped = is_in_string && c == '\\' && !is_escaped;
-    if (!is_in_string && c == ']') value_begin = compact.size();
-    if (!is_in_string && (c == ',' || c == '[' || c == '{')) {
-      value_begin = compact.size();
-      if (++values <= kMaxJsonValues) continue;
-      return invalid(fmt::format("JSON may hold {} values; send binary tensors", kMaxJsonValues));
-    }
-    if (compact.size() - value_begin > kMaxValueBytes) {
-      return invalid(fmt::format("a name or value in the JSON exceeds {} bytes", kMaxValueBytes));
-    }
-  }
-  return compact;
 }
 
 Result<TensorRequest> read_request(const DeployedModel& model, const Json& json,
@@ -229,9 +201,17 @@ Result<TensorRequest> parse_tensor_request(const DeployedModel& model, const Blo
   if (std::from_chars(json_length.data(), end, length).ptr != end || length > body.size()) {
     return invalid("Inference-Header-Content-Length must be the length of the body's JSON");
   }
-  HYPS_TRY(const std::string text, compact_json(body.text().substr(0, length)));
+  Json json;
+  const Status read =
+      read_json(body.text().substr(0, length), json,
+                {.max_tree_bytes = kMaxJsonTreeBytes, .max_token_bytes = kMaxJsonTokenBytes});
+  if (!read) {
+    return invalid(fmt::format(
+        "this is not a KServe v2 inference request: {}; send binary tensors if they are large",
+        read.error().message));
+  }
   try {
-    return read_request(model, parse_json(text), body.slice(length, body.size() - length));
+    return read_request(model, json, body.slice(length, body.size() - length));
   } catch (const Json::exception& error) {
     return invalid(fmt::format("this is not a KServe v2 inference request: {:.200}", error.what()));
   }

@@ -8,7 +8,7 @@
 namespace hyps::hub {
 
 void on_keep_profile(Io& io, const Peer& peer, const protocol::KeepProfile& keep) {
-  if (!is_valid_name(keep.worker.text) || !nlohmann::json::accept(keep.profile)) {
+  if (!is_valid_name(keep.worker.text) || !is_json_object(keep.profile)) {
     return io.refuse(
         peer, keep.request,
         {ErrorKind::invalid, "invalid worker profile: a worker name and JSON are required"});

@@ -74,7 +74,7 @@ Result<ParkedJob> decode_parked_job(const Result<Blob>& record) {
   const std::size_t start = record->text().find('\n') + 1;
   HYPS_TRY(JobRecord job, decode_job(record->slice(start, record->size() - start)));
   try {
-    const auto header = nlohmann::json::parse(record->text().substr(0, start));
+    const auto header = parse_json(record->text().substr(0, start));
     job.summary.is_discoverable = header.at("discoverable");
     return ParkedJob{std::move(job), header.at("image_bytes"), lane_in(header),
                      header.at("number")};
@@ -96,7 +96,7 @@ std::pair<std::string, Blob> lane_record(const DiskLane::Key& key, const DiskLan
 
 Result<std::pair<DiskLane::Key, DiskLane>> decode_lane(const Blob& record) {
   try {
-    const auto in = nlohmann::json::parse(record.text());
+    const auto in = parse_json(record.text());
     return std::pair(lane_in(in), DiskLane{in.at("head"), in.at("tail"), in.at("count"),
                                            in.at("bytes"), in.at("last_sequence"),
                                            JobId(in.at("first_loaded").get<std::string>())});

@@ -75,7 +75,7 @@ TEST(PlainText, OfAFileNamesTheFile) {
 TEST(Printable, EscapesControlCharactersAndInvalidUtf8) {
   EXPECT_EQ(printable("Haustür 猫.jpg"), "Haustür 猫.jpg");
   EXPECT_EQ(printable("\x1b[2J\n\x7f\xc2\x9b\xff\xe2\x82"),
-            R"(\x1b[2J\x0a\x7f\xc2\x9b\xff\xe2\x82)");
+            R"(\x1b[2J\x0a\u007f\u009b\xff\xe2\x82)");
   EXPECT_EQ(printable("a\r\n", "\n"), "a\\x0d\n");
 }
 
