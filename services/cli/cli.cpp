@@ -6,10 +6,10 @@
 #include <cstdio>
 #include <system_error>
 
-#include "common/base/printable.hpp"
 #include "common/base/units.hpp"
 #include "services/cli/help.hpp"
 #include "services/cli/local/broker_address.hpp"
+#include "services/cli/output/terminal.hpp"
 
 namespace hyps::cli {
 
@@ -110,11 +110,12 @@ static int run_command_in(int argc, char** argv) {
   if (const auto exit_code = cli.arguments.parse(argc, argv)) return *exit_code;
   const Result<int> result = run_action(cli);
   if (result.ok()) return *result;
-  std::fprintf(stderr, "hyps: %s\n", printable(result.error().message, "\n").c_str());
+  std::fprintf(stderr, "hyps: %s\n", result.error().message.c_str());
   return exit_code_of(result.error().kind);
 }
 
 int run_command_line(int argc, char** argv) {
+  escape_standard_streams();
   const int code = run_command_in(argc, argv);
   if (!has_lost_output()) return code;
   std::fputs("hyps: the output could not be written, and is incomplete; is the disk full?\n",

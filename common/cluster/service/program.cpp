@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "common/base/printable.hpp"
 #include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/runtime/log.hpp"
@@ -19,7 +20,7 @@ constexpr int kFailed = 1;
 constexpr int kMisconfigured = 2;
 
 int complain(const char* program, const Error& error, int code) {
-  fmt::print(stderr, "{}: {}\n", program, error.message);
+  fmt::print(stderr, "{}: {}\n", program, printable(error.message, "\n"));
   return code;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/shell_word.hpp"
 #include "common/model/onnx/support.hpp"
 #include "common/model/onnx/tensor_proto.hpp"
 
@@ -84,8 +85,8 @@ Error question(const Input& input) {
   const std::string what = type.has_shape()
                                ? fmt::format("its shape {} is dynamic", shape_text(input))
                                : "it has no shape";
-  return invalid(fmt::format("{}; specify its shape, as in --input {}={}", what, input.name(),
-                             cnn::to_string(example)));
+  return invalid(fmt::format("{}; specify its shape, as in --input {}={}", what,
+                             shell_word(input.name()), cnn::to_string(example)));
 }
 
 // A batch size left open is one image at a time; anything else must be known.
@@ -147,8 +148,8 @@ Result<const Input*> unnamed(const Inputs& inputs, const cnn::Shape& shape) {
   if (open.empty() && inputs.size() == 1) return inputs[0];
   return invalid(fmt::format(
       "the shape {} needs an input name, as in --input {}={}; the model's inputs are {}",
-      cnn::to_string(shape), inputs.empty() ? "NAME" : inputs[0]->name(), cnn::to_string(shape),
-      list_of(inputs)));
+      cnn::to_string(shape), inputs.empty() ? "NAME" : shell_word(inputs[0]->name()),
+      cnn::to_string(shape), list_of(inputs)));
 }
 
 Status check_names(const Inputs& inputs, const GivenInputs& given) {

@@ -6,13 +6,13 @@
 #include "common/api/admin/records.hpp"
 #include "common/api/replies/codec.hpp"
 #include "common/base/child_process.hpp"
+#include "common/base/shell_word.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/video/address.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/passwords.hpp"
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/local/listeners.hpp"
-#include "services/cli/output/shell_word.hpp"
 
 namespace hyps::cli {
 namespace {

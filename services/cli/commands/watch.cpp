@@ -12,6 +12,7 @@
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/output/overview.hpp"
 #include "services/cli/output/quit_key.hpp"
+#include "services/cli/output/terminal.hpp"
 
 namespace hyps::cli {
 
@@ -47,7 +48,9 @@ Result<int> run(const Cli& cli, int period_ms) {
     if (cluster) latest = *cluster;
     const std::string warning =
         cluster ? "" : "The tables below are out of date: " + cluster.error().message;
-    fmt::print("\x1b[H\x1b[J{}Press {} to quit.", screen_of(latest, warning, screen_size()), key);
+    const std::string screen = screen_of(latest, warning, screen_size());
+    print_unescaped(stdout, "\x1b[H\x1b[J");
+    fmt::print("{}Press {} to quit.", screen, key);
     flush_output();
     std::this_thread::sleep_for(Milliseconds(period_ms));
   }

@@ -10,12 +10,12 @@
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/base/proc_file.hpp"
+#include "common/base/shell_word.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/security/certs.hpp"
 #include "common/cluster/security/policy.hpp"
 #include "common/cluster/security/pseudonym.hpp"
 #include "services/cli/cluster/authority.hpp"
-#include "services/cli/output/shell_word.hpp"
 
 namespace hyps::cli {
 

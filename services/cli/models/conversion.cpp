@@ -13,6 +13,7 @@
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/base/private_folder.hpp"
+#include "common/base/shell_word.hpp"
 #include "common/base/text.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/model/pretrained/pretrained.hpp"
@@ -70,7 +71,7 @@ Error with_export_advice(Error error, const std::string& origin) {
   error.message += fmt::format(
       ". Export it on a PC with `pip install 'optimum-onnx[onnxruntime]' timm` and `optimum-cli "
       "export onnx --model {} exported`, and give hyps the folder `exported`",
-      origin);
+      shell_word(origin));
   return error;
 }
 

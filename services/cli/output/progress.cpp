@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/printable.hpp"
+#include "services/cli/output/terminal.hpp"
 
 namespace hyps::cli {
 
@@ -15,7 +16,7 @@ Progress::Progress(std::string what) : what_(std::move(what)), terminal_(::isatt
 Progress::~Progress() { clear(); }
 
 void Progress::clear() {
-  if (terminal_ && !std::exchange(last_, "").empty()) std::fputs("\r\x1b[K", stderr);
+  if (terminal_ && !std::exchange(last_, "").empty()) print_unescaped(stderr, "\r\x1b[K");
 }
 
 void Progress::show(std::uint64_t done, std::uint64_t total) {
@@ -25,13 +26,12 @@ void Progress::show(std::uint64_t done, std::uint64_t total) {
                    total == 0 ? 100 : done * 100 / total));
 }
 
-void Progress::note(const std::string& state) { draw(what_ + ": " + printable(state)); }
+void Progress::note(const std::string& state) { draw(what_ + ": " + state); }
 
 void Progress::draw(const std::string& line) {
   if (!terminal_ || line == last_) return;
   last_ = line;
-  std::fprintf(stderr, "\r\x1b[K%s", line.substr(0, 110).c_str());
-  (void)std::fflush(stderr);
+  print_unescaped(stderr, "\r\x1b[K" + printable(line).substr(0, 110));
 }
 
 }  // namespace hyps::cli
