@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <cctype>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "common/base/text.hpp"
+#include "services/cli/output/csv_cell.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -15,15 +15,6 @@ constexpr std::size_t kAlignedRows = 10'000;
 
 Table empty_count_table() {
   return Table({"TIME", "CAMERA", "LINE", "LABEL", "DIRECTION", "COUNT"});
-}
-
-// A spreadsheet would read a name such as "=A1" as a formula, and "1-2" as a date.
-std::string csv_cell(const std::string& text) {
-  const bool stays_text = !text.empty() && (static_cast<unsigned char>(text[0]) >= 0x80 ||
-                                            std::isalpha(static_cast<unsigned char>(text[0])) != 0);
-  std::string cell = stays_text ? "\"" : "\"'";
-  for (const char c : text) cell += c == '"' ? "\"\"" : std::string(1, c);
-  return cell + "\"";
 }
 
 }  // namespace
