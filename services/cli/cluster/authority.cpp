@@ -23,6 +23,7 @@
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/local/listeners.hpp"
 #include "services/cli/local/settings.hpp"
+#include "services/cli/output/output_files.hpp"
 
 namespace hyps::cli {
 
@@ -244,6 +245,17 @@ Status prepare_authority(const fs::path& folder, const AccessChoices& choices) {
   // A password that has been revoked stays so.
   const bool is_first = policy.passwords != certs::Passwords::none && !has_passwords(folder);
   return give_passwords(folder, choices, is_first);
+}
+
+Status check_certificate_outputs(const fs::path& folder, const std::vector<std::string>& holders,
+                                 const std::vector<std::string>& files) {
+  const auto name = certs::name_in(folder / "ca.crt");
+  if (name && (*name == "hyps" || name->starts_with("hyps "))) return {};
+  HYPS_CHECK(check_derived_output(folder / "ca.crt"));
+  for (const std::string& file : files) HYPS_CHECK(check_derived_output(folder / file));
+  for (const std::string& holder : holders)
+    HYPS_CHECK(check_certificate_outputs(folder / holder, {}, {holder + ".crt", holder + ".key"}));
+  return {};
 }
 
 Result<bool> write_broker_settings(const fs::path& folder, const fs::path& base) {

@@ -30,6 +30,11 @@ struct AccessChoices {
 // operator, or brings one of any release up to date. It also works without ca.key, as long as the
 // choices change nothing.
 Status prepare_authority(const std::filesystem::path& folder, const AccessChoices& choices = {});
+// Fails if certificates for these holders, or these other files, would replace files in the folder
+// that are not from hyps. A folder belongs to hyps if its ca.crt does.
+Status check_certificate_outputs(const std::filesystem::path& folder,
+                                 const std::vector<std::string>& holders,
+                                 const std::vector<std::string>& files);
 // Writes FOLDER/mosquitto.conf for the folder's policy, with the other settings of the file `base`.
 // Returns whether that has changed the file.
 Result<bool> write_broker_settings(const std::filesystem::path& folder,

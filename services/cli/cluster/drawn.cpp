@@ -145,7 +145,14 @@ std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
   return names;
 }
 
+Status check_drawn(const std::vector<std::string>& copies, const std::vector<std::string>& inputs) {
+  HYPS_CHECK(check_outputs(copies, inputs));
+  for (const std::string& copy : copies) HYPS_CHECK(check_derived_output(copy, is_marked_as_drawn));
+  return {};
+}
+
 Status write_drawn(const Blob& picture, const ImageResult& result, const std::string& file) {
+  HYPS_CHECK(check_derived_output(file, is_marked_as_drawn));
   HYPS_TRY(const std::string jpeg, drawn(image::without_base64(picture), result));
   const auto folder = std::filesystem::path(file).parent_path();
   if (!folder.empty()) HYPS_CHECK(make_folder(folder));

@@ -25,7 +25,11 @@ std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
                                      const std::string& folder,
                                      const std::function<bool(const std::string&)>& is_new = {});
 
-// Writes it; creates the folder.
+// Fails if a copy would replace an input, or any other file that hyps has not drawn. A command
+// calls it before its work.
+Status check_drawn(const std::vector<std::string>& copies, const std::vector<std::string>& inputs);
+
+// Creates the folder, and replaces only a file that hyps has drawn.
 Status write_drawn(const Blob& picture, const ImageResult& result, const std::string& file);
 
 }  // namespace hyps::cli

@@ -62,6 +62,28 @@ Result<cnn::Tensor> fetch(Client& client, const std::string& job, const reply::O
                                                output.name, job, data.size(), bytes)};
 }
 
+// NumPy puts a space after each comma of the header, and cnn::to_npy() leaves one out: before the
+// brace, or as in earlier releases, only between the extents.
+bool is_own_npy(std::string_view file) {
+  constexpr std::size_t kMaxHeaderBytes = 256;
+  const std::string_view head = file.substr(0, kMaxHeaderBytes);
+  const std::size_t begin = head.find(", 'fortran_order': False, 'shape': (");
+  const std::size_t shape = head.find('(', begin);
+  const std::size_t end = head.find('}', shape);
+  if (!file.starts_with("\x93NUMPY") || end == head.npos) return false;
+  const std::string_view rest = head.substr(shape, end - shape);
+  return rest.ends_with("),") || (rest.ends_with(",), ") && std::ranges::count(rest, ',') > 2);
+}
+
+Result<Texts> npy_files(const Texts& tensors, const std::filesystem::path& folder) {
+  Texts files = file_names(tensors);
+  for (std::string& file : files) {
+    file = folder / (file + ".npy");
+    HYPS_CHECK(check_derived_output(file, is_own_npy));
+  }
+  return files;
+}
+
 }  // namespace
 
 std::vector<std::string> file_names(const std::vector<std::string>& tensors) {
@@ -96,19 +118,19 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
   HYPS_CHECK(make_folder(folder));
   std::vector<std::string> tensors;
   for (const reply::Output& output : outputs) tensors.push_back(output.name);
-  const auto names = file_names(tensors);
+  HYPS_TRY(const Texts files, npy_files(tensors, folder));
   Table table({"OUTPUT", "TYPE", "SHAPE", "FILE"});
   json written = json::array();
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     const reply::Output& output = outputs[i];
+    const std::string& file = files[i];
     HYPS_TRY(const cnn::Tensor tensor, fetch(client, job, output));
     if (digest_of(tensor.data.bytes()).hex() != output.digest) {
       fmt::print(stderr,
-                 "{}.npy was recomputed with another processor or plan, so its last bits differ "
+                 "{} was recomputed with another processor or plan, so its last bits differ "
                  "from the result's digest\n",
-                 names[i]);
+                 std::filesystem::path(file).filename().string());
     }
-    const std::string file = (std::filesystem::path(folder) / (names[i] + ".npy")).string();
     HYPS_CHECK(write_file(file, cnn::to_npy(tensor)));
     table.add({output.name, output.type, cnn::to_string(output.shape), file});
     written.push_back(
@@ -123,7 +145,7 @@ Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& j
   HYPS_TRY(auto all, reply::list<reply::Checkpoint>(client, job));
   Texts stems;
   for (const reply::Checkpoint& one : all) stems.push_back(one.partition + "-" + one.tensor);
-  stems = file_names(stems);
+  HYPS_TRY(const Texts files, folder.empty() ? Texts() : npy_files(stems, folder));
   for (std::size_t i = 0; !folder.empty() && i < all.size(); ++i) {
     reply::Checkpoint& one = all[i];
     if (!one.kept) continue;
@@ -132,7 +154,7 @@ Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& j
     HYPS_TRY(const Blob data, client.output(job, one.tensor, one.bytes));
     // An output of variable length arrives without its padding.
     const cnn::Shape flat{static_cast<std::int64_t>(data.size() / cnn::size_of(type))};
-    one.file = std::filesystem::path(folder) / (stems[i] + ".npy");
+    one.file = files[i];
     HYPS_CHECK(write_file(one.file,
                           cnn::to_npy({type, data.size() == one.bytes ? one.shape : flat, data})));
   }

@@ -19,6 +19,15 @@
 namespace hyps::cli {
 namespace {
 
+constexpr std::string_view kDrawnVideoComment = "annotated by hyps";
+
+// ffmpeg writes the comment at the end of the file.
+bool is_drawn_video(std::string_view video) {
+  constexpr std::size_t kTailBytes = 256;
+  return video.find(kDrawnVideoComment, video.size() - std::min(video.size(), kTailBytes)) !=
+         std::string_view::npos;
+}
+
 std::vector<std::string> drawn_videos(const VideoEvents& events) {
   auto names = drawn_names(events.files, events.folder);
   for (std::string& name : names) name = std::filesystem::path(name).replace_extension(".mp4");
@@ -77,18 +86,17 @@ Result<ImageResult> run_recheck(client::Client& client, const VideoEvents& setti
   return recheck_result(parse_json_or_discard(outcome->text()));
 }
 
-// Collects JPEGs in a temporary file beside the video, and then lets ffmpeg encode them.
+// Collects JPEGs in a temporary folder beside the video, and then lets ffmpeg encode them.
 class VideoWriter {
  public:
-  explicit VideoWriter(const std::string& path)
-      : path_(std::filesystem::absolute(path)), frames_path_(path_ + ".part") {
+  explicit VideoWriter(const std::string& path) : path_(std::filesystem::absolute(path)) {
     std::error_code ignored;  // finish() reports it.
-    std::filesystem::create_directories(std::filesystem::path(path_).parent_path(), ignored);
+    std::filesystem::create_directories(folder_, ignored);
     frames_.open(frames_path_, std::ios::binary);
   }
   ~VideoWriter() {
     std::error_code ignored;
-    std::filesystem::remove(frames_path_, ignored);
+    std::filesystem::remove_all(folder_, ignored);
   }
   VideoWriter(const VideoWriter&) = delete;
   VideoWriter& operator=(const VideoWriter&) = delete;
@@ -103,19 +111,38 @@ class VideoWriter {
     if (!frames_.flush()) return Error{ErrorKind::io, "cannot write " + frames_path_};
     HYPS_TRY(const std::string ffmpeg, video::find_ffmpeg());
     const double fps = last_s_ > first_s_ ? (count_ - 1) / (last_s_ - first_s_) : 1;
-    const auto ran = run_command(
-        {ffmpeg, "-nostdin", "-v", "error", "-y", "-f", "mjpeg", "-framerate",
-         fmt::format("{:.3f}", fps), "-i", frames_path_, "-vf", "pad=ceil(iw/2)*2:ceil(ih/2)*2",
-         "-pix_fmt", "yuv420p", "-preset", "veryfast", path_},
-        std::chrono::hours(24));
+    const std::string video = folder_ + "/video.mp4";
+    const auto ran = run_command({ffmpeg,
+                                  "-nostdin",
+                                  "-v",
+                                  "error",
+                                  "-y",
+                                  "-f",
+                                  "mjpeg",
+                                  "-framerate",
+                                  fmt::format("{:.3f}", fps),
+                                  "-i",
+                                  frames_path_,
+                                  "-vf",
+                                  "pad=ceil(iw/2)*2:ceil(ih/2)*2",
+                                  "-pix_fmt",
+                                  "yuv420p",
+                                  "-preset",
+                                  "veryfast",
+                                  "-metadata",
+                                  fmt::format("comment={}", kDrawnVideoComment),
+                                  video},
+                                 std::chrono::hours(24));
     if (!ran) return ran.error().about(path_);
-    return {};
+    HYPS_CHECK(check_derived_output(path_, is_drawn_video));
+    return move_into_place(video, path_);
   }
 
  private:
   const std::string path_;
-  const std::string frames_path_;
-  SignalCleanup cleanup_{frames_path_};
+  const std::string folder_ = temporary_beside(path_);
+  const std::string frames_path_ = folder_ + "/frames";
+  SignalCleanup cleanup_{folder_};
   std::ofstream frames_;
   int count_ = 0;
   double first_s_ = 0;
@@ -129,7 +156,11 @@ Status VideoEvents::check() const {
     if (!is_video(file))
       return invalid("--events needs videos, and " + printable(file) + " is not one");
   }
-  return folder.empty() ? Status() : check_outputs(drawn_videos(*this), files);
+  if (folder.empty()) return {};
+  const auto names = drawn_videos(*this);
+  HYPS_CHECK(check_outputs(names, files));
+  for (const std::string& name : names) HYPS_CHECK(check_derived_output(name, is_drawn_video));
+  return {};
 }
 
 Status VideoEvents::print(const Cli& cli, client::Client& client,

@@ -9,6 +9,7 @@
 #include "common/cluster/security/policy.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
+#include "services/cli/cluster/stored_access_list.hpp"
 #include "services/cli/install/control_node.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
@@ -57,6 +58,20 @@ Status update_settings(const fs::path& folder, const fs::path& base) {
   return {};
 }
 
+// The default folder belongs to hyps, but another may hold the user's own keys and settings.
+Status check_named_folder(const CertsOptions& options, bool writes_settings) {
+  const fs::path folder = options.folder;
+  if (folder == kCertificates) return {};
+  HYPS_CHECK(check_certificate_outputs(
+      folder, {certs::kBroker, "hub", "manager", "voter", "gateway", "operator"},
+      {"ca.key", "identities.json", "passwords.json", kAccessListFile}));
+  if (!writes_settings) return {};
+  // The settings of earlier releases have no mark, but they name the authority's revocation list.
+  return check_derived_output(folder / "mosquitto.conf", [](std::string_view text) {
+    return text.starts_with("# hyps has generated") || text.find("/revoked.crl\n") != text.npos;
+  });
+}
+
 Result<int> init(const CertsOptions& options) {
   const fs::path folder = options.folder;
   if (options.settings.empty() && !options.min_tls.empty())
@@ -64,6 +79,7 @@ Result<int> init(const CertsOptions& options) {
   if (options.anonymous && options.no_anonymous)
     return invalid("choose --anonymous or --no-anonymous");
   HYPS_CHECK(check_outputs({folder / "mosquitto.conf"}, {options.settings}));
+  HYPS_CHECK(check_named_folder(options, !options.settings.empty()));
   AccessChoices choices{.hosts = options.hosts, .days = options.days};
   if (!options.passwords.empty())
     choices.passwords = enum_named<certs::Passwords>(options.passwords);
@@ -108,6 +124,7 @@ Result<int> upgrade(const CertsOptions& options) {
   const fs::path folder = options.folder;
   if (!fs::exists(folder / "ca.crt"))
     return Error{ErrorKind::not_found, options.folder + " has no certificates; check --folder"};
+  HYPS_CHECK(check_named_folder(options, /*writes_settings=*/true));
   const bool is_current = certs::read_policy(folder).ok();
   HYPS_CHECK(prepare_authority(folder));
   fmt::print("{} {}\n", options.folder, is_current ? "is up to date" : "is upgraded");

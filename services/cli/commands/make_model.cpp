@@ -1,6 +1,7 @@
 // hyps make-model: well-known topologies with seeded weights.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 
@@ -10,6 +11,7 @@
 #include "common/model/zoo/zoo.hpp"
 #include "common/vision/answer/detector.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/output/output_files.hpp"
 #include "services/cli/output/progress.hpp"
 
 namespace hyps::cli {
@@ -31,14 +33,23 @@ Status write_made_settings(const cnn::Graph& graph, std::filesystem::path file) 
   return write_file(file, "preprocessing: imagenet\n");
 }
 
+// The weights have no mark, but the model that this command replaces names its own.
+Status check_weights_output(const std::filesystem::path& model, const std::string& weights) {
+  const auto earlier = onnx::external_files(model);
+  if (earlier && std::ranges::count(*earlier, weights) > 0) return {};
+  return check_derived_output(model.parent_path() / weights);
+}
+
 Result<int> run(const MakeModelOptions& options) {
   const std::filesystem::path file = options.file;
+  const std::string weights = file.stem().string() + ".weights";
+  HYPS_CHECK(check_weights_output(file, weights));
   HYPS_TRY(const cnn::Graph graph, [&] {
     Progress progress("making " + options.name);
     progress.note("generating weights");
     return zoo::make(options.name, options.seed);
   }());
-  HYPS_CHECK(onnx::save(graph, file, file.stem().string() + ".weights"));
+  HYPS_CHECK(onnx::save(graph, file, weights));
   HYPS_CHECK(write_made_settings(graph, file));
   const cnn::Cost cost = cnn::cost_of(graph);
   fmt::print("{}: {} parameters, {} of weights, {} flop per image\n", options.file,

@@ -12,6 +12,7 @@
 #include "common/plan/profile/measuring/sampler.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/output/output_files.hpp"
 #include "services/cli/output/progress.hpp"
 
 namespace hyps::cli {
@@ -84,6 +85,13 @@ Result<int> run(const Cli& cli, const ProfileOptions& options) {
   std::error_code exists;
   fs::create_directories(folder, exists);
   const fs::path samples = folder / (options.worker + ".csv");
+  const fs::path kept = folder / (options.worker + ".json");
+  if (!options.folder.empty()) {
+    HYPS_CHECK(check_derived_output(kept, [](std::string_view text) {
+      return text.size() <= profile::kMostProfileBytes &&
+             profile::profile_from_json(std::string(text)).ok();
+    }));
+  }
   if (const auto client = cluster_for(cli, options)) {
     HYPS_CHECK(fetch_samples(*client, options.worker, samples));
   }
@@ -95,7 +103,6 @@ Result<int> run(const Cli& cli, const ProfileOptions& options) {
     return profile::fit_profile(name, file.samples());
   }());
   const std::string text = profile::to_json(fitted);
-  const fs::path kept = folder / (options.worker + ".json");
   HYPS_CHECK(write_file(kept, text));
   fmt::print("{}", cli.json() ? text + "\n" : profile::to_table(fitted));
   std::string also;

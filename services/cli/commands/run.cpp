@@ -213,9 +213,9 @@ Status draw_answer(const RunOptions& options, const ImageResult& answer) {
 Status check_run_outputs(const RunOptions& options) {
   if (options.output.empty() && options.draw.empty()) return {};
   HYPS_TRY(const Inputs inputs, parse_inputs(options.files.inputs));
-  const std::string image =
-      options.draw.empty() ? "" : drawn_names({inputs.payload}, options.draw)[0];
-  return check_outputs({options.output, image}, options.files.paths());
+  HYPS_CHECK(check_outputs({options.output}, options.files.paths()));
+  if (options.draw.empty()) return {};
+  return check_drawn(drawn_names({inputs.payload}, options.draw), options.files.paths());
 }
 
 Result<int> run(const Cli& cli, const RunOptions& options) {

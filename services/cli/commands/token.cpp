@@ -76,6 +76,12 @@ Result<int> fetch_with_token(const Cli& cli, const TokenOptions& options) {
   if (first.size() != 1) return invalid("name the first machine as HOST or HOST:PORT");
   const std::filesystem::path folder = std::filesystem::absolute(options.folder);
   const auto key_of = [&](const std::string& name) { return folder / name / (name + ".key"); };
+  // The claim shows that an earlier command has already begun to fill this folder.
+  if (folder != kCertificates && !std::filesystem::exists(folder / kClaimFile)) {
+    std::vector<std::string> holders{options.name, gateway_of(options.name)};
+    holders.insert(holders.end(), kSharedHolders.begin(), kSharedHolders.end());
+    HYPS_CHECK(check_certificate_outputs(folder, holders, {}));
+  }
   HYPS_TRY(const JoinZone zone,
            fetch_certificates(
                {.host = first[0].host,

@@ -16,7 +16,6 @@
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/models/settings_search.hpp"
 #include "services/cli/output/findings.hpp"
-#include "services/cli/output/output_files.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -88,7 +87,7 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
     drawings.push_back(std::filesystem::path(folder) /
                        fmt::format("{}-try-{}.jpg", model.name, rank));
   }
-  HYPS_CHECK(check_outputs(drawings, files.paths({photo})));
+  HYPS_CHECK(check_drawn(drawings, files.paths({photo})));
   HYPS_TRY(const Blob file, read_file(photo, kMaxPhotoBytes));
   const auto engine = engine::make_onednn_engine(0);
   HYPS_TRY(const auto network, engine->compile(model.graph));

@@ -17,6 +17,7 @@
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/payload.hpp"
 #include "services/cli/models/large_images.hpp"
+#include "services/cli/output/photo_extension.hpp"
 #include "services/cli/output/some_names.hpp"
 
 namespace hyps::cli {
@@ -33,19 +34,24 @@ constexpr std::string_view kDrawnComment{
     "annotated by hyps",
     21};
 
+constexpr std::size_t kHeadBytes = 256;
+
 enum class Content : std::uint8_t { input, drawn_copy, other };
 
+// A file with a photo's name is an input whatever it holds, so that a lost photo gets an error.
 Content content_of(const fs::path& file) {
   if (file.filename().string().starts_with("._")) return Content::other;  // Metadata from macOS.
   const std::string ending = lower_case(file.extension().string());
   if (ending == ".npy" || ending == ".npz" || ending == ".pb") return Content::input;
-  std::array<char, 256> head{};
+  std::array<char, kHeadBytes> head{};
   std::ifstream stream(file);
   if (!stream || stream.read(head.data(), head.size()).bad())
     return Content::input;  // It gets an error.
   const std::string_view begin(head.data(), head.size());
-  if (begin.find(kDrawnComment) != std::string_view::npos) return Content::drawn_copy;
-  return image::looks_like_image(Blob::copy_of(begin)) ? Content::input : Content::other;
+  if (is_marked_as_drawn(begin)) return Content::drawn_copy;
+  return has_photo_extension(ending) || image::looks_like_image(Blob::copy_of(begin))
+             ? Content::input
+             : Content::other;
 }
 
 // Systems keep thumbnails and deleted photos in these.
@@ -121,6 +127,12 @@ class FolderWalk {
           subfolders_.emplace(entry->is_symlink(unknown), path);
       } else if (search_.is_done && search_.is_done(path)) {
         has_done_files_ = true;
+      } else if (!entry->exists(unknown)) {
+        // A dead link without an extension may stand for a folder on a disk that is not mounted.
+        const bool may_be_folder =
+            search_.is_recursive && !entry->path().has_extension() && !is_system_folder(name);
+        add_file(path,
+                 has_photo_extension(name) || may_be_folder ? Content::input : Content::other);
       } else {
         add_file(path, entry->is_regular_file(unknown) ? content_of(path) : Content::other);
       }
@@ -192,6 +204,10 @@ std::string marked_as_drawn(std::string jpeg) {
   return jpeg.insert(is_jfif ? kJfifHeaderBytes : 2, kDrawnComment);
 }
 
+bool is_marked_as_drawn(std::string_view jpeg) {
+  return jpeg.substr(0, kHeadBytes).find(kDrawnComment) != std::string_view::npos;
+}
+
 Result<Blob> read_picture(const std::string& path, int stated_bits) {
   if (path == kStandardInput || (path.starts_with(kFramePrefix) && !fs::exists(path))) {
     const auto& frames = standard_input();
@@ -201,7 +217,12 @@ Result<Blob> read_picture(const std::string& path, int stated_bits) {
     }
     return invalid("standard input holds several images; send one");
   }
+  std::error_code unknown;
+  if (fs::is_symlink(path, unknown) && fs::status(path, unknown).type() == fs::file_type::not_found)
+    return Error{ErrorKind::not_found, fmt::format("it is a link to {}, which does not exist",
+                                                   fs::read_symlink(path, unknown).string())};
   HYPS_TRY(const Blob file, read_file(path, kMaxImageFileBytes));
+  if (file.empty()) return invalid("the file is empty");
   return fit_for_sending(image::without_base64(file), stated_bits);
 }
 

@@ -22,6 +22,7 @@ struct FolderSearch {
 
 // Adds a comment, by which a search through a folder tells the JPEG from a photo.
 std::string marked_as_drawn(std::string jpeg);
+bool is_marked_as_drawn(std::string_view jpeg);
 
 // Each picture and tensor that is meant, by path. Of a folder those in it, by name; what else is
 // there is left out, and told. "-" stands for standard input; several JPEGs there become

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <map>
 #include <optional>
@@ -39,6 +40,34 @@ Status check_outputs(const std::vector<std::string>& outputs,
                     existing[*id], input));
   }
   return {};
+}
+
+Status check_derived_output(const std::filesystem::path& file, const IsOwnContent& is_own) {
+  namespace fs = std::filesystem;
+  std::error_code unknown;  // Writing the file reports it.
+  const fs::path resolved =
+      fs::weakly_canonical(fs::absolute(file, unknown).parent_path(), unknown) / file.filename();
+  const fs::file_status status = fs::symlink_status(resolved, unknown);
+  if (!fs::exists(status)) return {};
+  if (fs::is_regular_file(status)) {
+    const auto content = map_file(resolved);
+    if (content && (content->text().empty() || (is_own && is_own(content->text())))) return {};
+  }
+  return invalid(
+      fmt::format("{} exists, and is not recognised as an output of hyps; move it away, or write "
+                  "somewhere else",
+                  file.string()));
+}
+
+std::string temporary_beside(const std::filesystem::path& path) {
+  return fmt::format("{}.tmp{}", path.string(), ::getpid());
+}
+
+Status move_into_place(const std::filesystem::path& temporary, const std::filesystem::path& path) {
+  std::error_code error;
+  std::filesystem::rename(temporary, path, error);
+  if (!error) return {};
+  return Error{ErrorKind::io, "cannot write " + path.string() + ": " + error.message()};
 }
 
 Status make_folder(const std::string& folder) {
