@@ -113,7 +113,7 @@ if(HYPS_TESTS)
   add_test(NAME tasks_search COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/search.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME tasks_large COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/large.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(tasks tasks_preprocessing tasks_layouts tasks_search tasks_large PROPERTIES LABELS integration TIMEOUT 600)
-  foreach(part subscribe delivery weights checkpoints folder formats failures incidents)
+  foreach(part subscribe delivery weights checkpoints folder users_files formats failures incidents)
     add_test(NAME recovery_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/recovery)
     set_tests_properties(recovery_${part} PROPERTIES LABELS chaos COST 300 TIMEOUT 900

@@ -64,7 +64,9 @@ class Inference {
         search.is_done = [this](const std::string& path) { return saved_->is_current(path); };
     }
     HYPS_TRY(Texts files, pictures_of(options_.images, search));
-    if (saved_) warn_of_moved(files);
+    for (const std::string& file : files) {
+      if (saved_) saved_->is_current(file);
+    }
     if (!options_.coco.empty())
       HYPS_CHECK(check_outputs({options_.coco}, {options_.save, options_.annotations}));
     if (options_.events) {
@@ -75,21 +77,22 @@ class Inference {
       drawn_ = drawn_names(files, options_.draw, [this](const std::string& image) {
         return saved_ && !saved_->has_row(image);
       });
-      HYPS_CHECK(check_outputs(drawn_, files));
       inputs_ = files;
+      HYPS_CHECK(check_copies());
     }
     if (!client_) HYPS_CHECK(connect());
     return files;
   }
 
-  void warn_of_moved(const Texts& files) {
-    for (const std::string& file : files) saved_->is_current(file);
-    if (const std::size_t moved = saved_->count_moved(files); moved > 0)
-      fmt::print(
-          stderr,
-          "warning: {} may already have {} of these photos under other paths, and they will get "
-          "second rows. If you have renamed or moved their folder, press Ctrl-C and undo that.\n",
-          options_.save, moved);
+  // A video's frames get numbered names, which are checked as they are drawn.
+  [[nodiscard]] Status check_copies() const {
+    Texts copies;
+    for (std::size_t i = 0; i < drawn_.size(); ++i) {
+      std::error_code unknown;
+      const bool is_taken = std::filesystem::exists(drawn_[i], unknown);
+      if (!is_taken || !is_video(inputs_[i])) copies.push_back(drawn_[i]);
+    }
+    return check_drawn(copies, inputs_);
   }
 
   Status connect() {
@@ -161,7 +164,7 @@ class Inference {
     if (saved_->earlier_failures() > 0 && code_ == kOk) code_ = kBadResult;
     HYPS_CHECK(saved_->sync());
     // A rewritten file names its jobs differently, so none may be left to take over.
-    return interview.is_complete() ? saved_->drop_replaced_rows() : Status();
+    return interview.is_complete() ? saved_->rewrite() : Status();
   }
 
   [[nodiscard]] bool prints() const { return !events_ && (!saved_ || cli_.json()); }
@@ -267,6 +270,8 @@ class Inference {
       fmt::print(stderr, "{}: the video is damaged; some frames may be missing\n",
                  printable(video));
     }
+    if (saved_ && saved_->moved() > 0 && is_complete)
+      fmt::print(stderr, "{} had moved, and kept their rows\n", saved_->moved());
     if (saved_ && saved_->replaced() > 0)
       fmt::print(stderr, "{} had changed, and got a new row\n", saved_->replaced());
     if (saved_ && (!is_complete || unsaved_ > 0))

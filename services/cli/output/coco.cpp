@@ -91,8 +91,9 @@ class ImageIds {
 Status for_each_saved(const std::string& results,
                       const std::function<Status(const Json&, const std::string&)>& take) {
   std::ifstream in(results);
-  RecordReader reader(in, /*is_csv=*/false);
+  RecordReader reader(in);
   for (std::string line; reader.next(line);) {
+    if (line.find_first_not_of(" \t") == line.npos) continue;
     const Json json = parse_json_or_discard(line);
     const auto outcome = reply::read<ImageOutcome>(json);
     if (!outcome)

@@ -12,29 +12,30 @@ class RecordReader {
  public:
   static constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
-  // In CSV, a line break inside quotes belongs to its cell.
-  RecordReader(std::istream& in, bool is_csv);
+  // A line break belongs to a cell that begins with a quote, at the record's beginning or after one
+  // of the `separators`. JSON Lines have no separators. A record must begin at `position`.
+  explicit RecordReader(std::istream& in, std::string separators = {}, std::int64_t position = 0);
 
-  // Reads the next record that is not empty, without its line break. Returns false at the end.
+  // Reads the next record, which may be empty, without its line break. Returns false at the end.
   bool next(std::string& record);
-  // Whether the latest record has its line break, and at which byte it begins.
-  [[nodiscard]] bool is_terminated() const { return is_terminated_; }
+
+  // The byte at which the latest record begins.
   [[nodiscard]] std::int64_t record_begin() const { return record_begin_; }
+  // The latest record's line break: LF, CR LF, CR, or nothing at the end of the file.
+  [[nodiscard]] const std::string& line_break() const { return line_break_; }
   [[nodiscard]] bool has_byte_order_mark() const { return has_byte_order_mark_; }
-  // The line break of the first record: LF, CR LF or CR.
-  [[nodiscard]] std::string line_break() const { return line_break_.empty() ? "\n" : line_break_; }
 
  private:
   std::streambuf& in_;
-  const bool is_csv_;
-  std::int64_t position_ = 0;
+  const std::string separators_;
+  std::int64_t position_;
   std::int64_t record_begin_ = 0;
-  bool is_terminated_ = true;
   bool has_byte_order_mark_ = false;
   std::string line_break_;
 };
 
-// Returns the cells without their quotes, or none if the quotes do not enclose whole cells.
+// Returns the cells as they are written, with their quotes. It returns none if a quote that begins
+// a cell does not also end it.
 std::vector<std::string> cells_of(std::string_view record, char separator = ',');
 
 }  // namespace hyps::cli

@@ -71,7 +71,7 @@ TEST_F(SavedForms, EveryOrdinaryOneResumesWithItsOwnLineBreak) {
     };
     for (const char* end : {"\r\n", "\r"})
       EXPECT_EQ(added(replaced(two, "\n", end)), replaced(row, "\n", end));
-    EXPECT_EQ(added("\xef\xbb\xbf" + two), row);
+    EXPECT_EQ(added(ResultFile::is_csv(name) ? two.substr(3) : "\xef\xbb\xbf" + two), row);
     EXPECT_EQ(added(replaced(two, "\n", "\n\n")), row);
     EXPECT_EQ(added(two.substr(0, two.size() - 1)), "\n" + row);
     EXPECT_EQ(added(replaced(two, R"({"key":)", R"({"first": 1, "key": )")), row);
@@ -83,7 +83,7 @@ TEST_F(SavedForms, EveryOrdinaryOneResumesWithItsOwnLineBreak) {
 
 TEST_F(SavedForms, AFileOf070KeepsItsColumns) {
   const auto released = [](const std::string& text) {
-    return replaced(replaced(text, ",probability,possibly_cut", ""), ",,\n", "\n");
+    return replaced(replaced(text.substr(3), ",probability,possibly_cut", ""), ",,\n", "\n");
   };
   const std::string one = released(complete("r.csv", "", {"a"}));
   ASSERT_TRUE(one.starts_with("key,state,image,label,score,objects,labels,findings,error\n"));
@@ -107,9 +107,8 @@ TEST(ResultFile, ACsvRowHasTheProbabilityAndTheMarkOfACut) {
 
 TEST_F(SavedForms, AnAmbiguousOneIsRefusedWithItsCause) {
   const std::string whole = complete("r.csv", "", {"a"});
-  for (const auto& [form, cause] : {std::pair(replaced(whole, ",", ";"), "semicolons"),
-                                    {replaced(whole, ",", "\t"), "tabs"},
-                                    {replaced(whole, "key,state", "state,key"), "columns"},
+  for (const auto& [form, cause] : {std::pair(replaced(whole, "key,", "id,"), "columns"),
+                                    {replaced(whole, "key,state", "state,key"), "damaged"},
                                     {"\xff\xfe" + whole, "UTF-16"}})
     EXPECT_NE(complete("r.csv", form, {"b"}).find(cause), std::string::npos) << cause;
 }
@@ -128,7 +127,7 @@ class ChangedPhotos : public testing::Test {
     const bool is_wanted = !file->is_current(photo) && file->claim(photo, *read_file(photo, 100));
     EXPECT_TRUE(!is_wanted ||
                 file->append({{"image", photo}}, {{.state = protocol::JobState::done}, photo}));
-    EXPECT_TRUE(!drops_rows || file->drop_replaced_rows());
+    EXPECT_TRUE(!drops_rows || file->rewrite());
     return is_wanted;
   }
 
@@ -164,16 +163,6 @@ TEST_F(ChangedPhotos, ARowWithoutAVersionStays) {
   put("r.csv", released);
   EXPECT_FALSE(save(put("photo", "second")));
   EXPECT_EQ(text(), released);
-}
-
-TEST_F(ChangedPhotos, AMovedOneIsCounted) {
-  const std::string before = put("before", "bytes");
-  EXPECT_TRUE(save(before));
-  const Texts photos{folder_.path() / "after", put("new", "other bytes")};
-  std::filesystem::rename(before, photos[0]);
-  auto file = ResultFile::open(path_, "settings");
-  for (const std::string& photo : photos) EXPECT_FALSE(file->is_current(photo));
-  EXPECT_EQ(file->count_moved(photos), 1U);
 }
 
 }  // namespace
