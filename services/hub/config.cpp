@@ -152,8 +152,9 @@ void declare(runtime::Schema& schema, Config& config) {
   runtime::declare(schema, config.broker);
   schema.text("id", &config.id, "Name of this hub, used in its status topic");
   schema.text("data_folder", &config.data_folder, "Folder of the store");
-  schema.text("backup_folder", &config.backup_folder,
-              "Folder for backups. The default is backups in data_folder");
+  schema.text(
+      "backup_folder", &config.backup_folder,
+      "Folder for backups. Without it, hyps backup saves them on the machine where it runs");
   schema.text(
       "store_key_file", &config.store_key_file,
       "File with a key of 32 random bytes. If set, the store and its backups are encrypted");

@@ -93,7 +93,7 @@ struct Config {
 void declare(runtime::Schema& schema, Config& config);
 // Errors: invalid.
 Status check(const Config& config);
-// Where backups are written.
+// Where the hub keeps backups. Without the setting, only earlier releases have written there.
 std::filesystem::path backup_folder(const Config& config);
 
 }  // namespace hyps::hub

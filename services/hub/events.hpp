@@ -104,6 +104,7 @@ struct PartsRead {  // For SendPart, in a later round.
     Peer peer;
     Digest file;
     std::uint64_t offset = 0;
+    std::string backup_file = {};  // See SendPart.
     Result<Blob> data = Blob();
   };
   std::vector<Part> parts;
@@ -114,8 +115,9 @@ struct AnswerNotSent {  // the bus was full
 struct AnswerSent {  // the broker has it, or will never take it
   JobId job;
 };
-struct BackupWritten {         // the answer to WriteBackup, when it comes
-  Result<std::string> folder;  // where it is
+struct BackupWritten {                        // The answer to WriteBackup or DropOutgoingBackup.
+  Result<std::string> folder;                 // where it is
+  std::vector<protocol::FileRef> files = {};  // Only an outgoing backup lists them.
 };
 struct DiskFree {
   std::int64_t bytes = 0;
@@ -207,6 +209,7 @@ struct SendPart {
   Peer to;
   Digest file;
   std::uint64_t offset = 0;
+  std::string backup_file = {};  // Its name in the outgoing backup. Otherwise, it is in the store.
 };
 struct Publish {
   std::string topic;
@@ -241,8 +244,10 @@ struct ScanRecords {
 };
 // Copies the store into the folder of this name while the hub goes on; one at a time.
 struct WriteBackup {
-  std::string name;  // leads to no place but below the backup folder
+  std::string name;  // It is below the backup folder. If it is empty, the backup is outgoing.
 };
+// Deletes the outgoing backup. It never runs together with WriteBackup.
+struct DropOutgoingBackup {};
 // Makes a small JPEG of it while the hub goes on; one at a time.
 struct ShrinkPicture {
   Blob file;
@@ -255,7 +260,7 @@ using Log = runtime::LogLine;
 struct Effect
     : std::variant<Send, SendCheckpoint, StartRelay, StopRelay, SendValue, SendStoredValue,
                    StopValues, SendPart, Publish, Persist, Sync, ReadRecord, ScanRecords,
-                   WriteBackup, ShrinkPicture, ReclaimSpace, Log> {
+                   WriteBackup, DropOutgoingBackup, ShrinkPicture, ReclaimSpace, Log> {
   HYPS_DECLARE_VARIANT(Effect)
 };
 

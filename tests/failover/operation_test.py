@@ -247,10 +247,10 @@ class Operation(unittest.TestCase):
             self.expect_closed(first, site.certs)
             first.kill()
             done = json.loads(site.hyps("infer", STAR, "-o", "json").stdout)
-            site.hyps("backup", "one")
-            leader = site.heal()[0]
-            for machine in site.machines:
-                found = subprocess.run(["grep", "-rl", "confidential", machine.disk / "hub"],
+            site.hyps("backup", site.folder / "one")
+            site.heal()
+            for folder in site.folder / "one", *(one.disk / "hub" for one in site.machines):
+                found = subprocess.run(["grep", "-rl", "confidential", folder],
                                        capture_output=True, text=True)
                 self.assertEqual(found.stdout, "")
             wait_until(lambda: sum(one["online"] for one in listed(site, "workers")) == 3,
@@ -264,7 +264,7 @@ class Operation(unittest.TestCase):
             self.assertNotIn("control", site.hyps("get", "status", broker=retired).stdout)
 
             first.kill("hub")
-            first.start_service("hub", data_folder=leader.disk / "hub/backups/one")
+            first.start_service("hub", data_folder=site.folder / "one")
             self.assertIn(done[0]["job"], site.hyps("get", "jobs").stdout)
             self.assertIn(" star ", site.hyps("infer", STAR).stdout)
 

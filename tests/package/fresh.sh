@@ -38,7 +38,8 @@ session=$(curl --silent --data '' -H "Hyps-Login: {\"link\": \"$link\"}" http://
 prints 'is ready' curl --silent --data-binary @shapes.onnx -H "Hyps-Login: $session" \
   -H "Hyps-Upload: {\"model\": \"sent.onnx\", \"files\": {\"sent.onnx\": $(stat -L -c %s shapes.onnx)}}" http://localhost:32168/dashboard/deploy
 hyps remove sent
-hyps backup monday
+hyps backup /root/monday
+[[ -e /root/monday/CURRENT ]]
 
 # The worker notices another user's load.
 for ((i = 0; i < 2 * $(nproc); i++)); do systemd-run --unit "load-$i" sh -c 'while :; do :; done'; done

@@ -55,6 +55,23 @@ Result<std::string> query_reply(const Blob& payload) {
   return Error{kind_named(reply["kind"]), reply["error"]};
 }
 
+// These two return the messages that follow the hub's answer.
+Result<std::vector<protocol::PartPut>> take_part(runtime::FileUploader& uploader,
+                                                 const protocol::Message& answer) {
+  const auto* stored = std::get_if<protocol::PartStored>(&answer);
+  if (stored == nullptr) return std::vector<protocol::PartPut>();
+  return uploader.on_stored(*stored, runtime::now().steady);
+}
+
+Result<std::vector<protocol::PartGet>> take_part(runtime::FileFetcher& fetcher,
+                                                 const protocol::Message& answer) {
+  const auto* part = std::get_if<protocol::Part>(&answer);
+  if (part == nullptr) return std::vector<protocol::PartGet>();
+  auto next = fetcher.on_part(*part, runtime::now().steady);
+  if (!fetcher.problem().empty()) return Error{ErrorKind::io, fetcher.problem()};
+  return next;
+}
+
 }  // namespace
 
 Client::Client(Options options)
@@ -371,25 +388,17 @@ void Client::take_chunk(const protocol::Chunk& chunk) {
   if (*arrival) awaited->second.data = (*arrival)->data;
 }
 
-Result<std::vector<protocol::FileRef>> Client::upload(
-    const std::vector<std::pair<std::filesystem::path, std::string>>& files,
-    const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
+template <typename Transfer>
+Status Client::complete(Transfer& transfer, const OnProgress& progress) {
   const Lock only_transfer(file_mutex_);
-  runtime::FileUploader uploader;
-  std::vector<protocol::FileRef> references;
-  for (const auto& [path, name] : files) {
-    HYPS_TRY(references.emplace_back(), uploader.add(path, name));
-  }
-  const auto send = [&](const std::vector<protocol::PartPut>& parts) {
-    for (const auto& part : parts) {
-      // A full queue is no loss: the uploader sends again what is not acknowledged.
-      (void)bus_->publish({.topic = bus::outbox(self_), .payload = protocol::encode(part)});
-    }
+  const auto send = [&](const auto& parts) {
+    // A full queue is no loss, because the transfer repeats what is not answered.
+    for (const auto& part : parts) (void)publish(to_hub(part));
   };
-  auto last_progress = std::chrono::steady_clock::now();
+  auto last_progress = Clock::now();
   std::uint64_t bytes_done = 0;
-  while (!uploader.idle()) {
-    send(uploader.on_tick(runtime::now().steady));
+  while (!transfer.idle()) {
+    send(transfer.on_tick(runtime::now().steady));
     Lock lock(mutex_);
     wait(lock, Milliseconds(200),
          [&] { return !file_answers_.empty() || !dropped_reason_.empty(); });
@@ -398,23 +407,43 @@ Result<std::vector<protocol::FileRef>> Client::upload(
     const auto answers = std::exchange(file_answers_, {});
     lock.unlock();
     for (const auto& answer : answers) {
-      if (const auto* stored = std::get_if<protocol::PartStored>(&answer)) {
-        send(uploader.on_stored(*stored, runtime::now().steady));
-      } else if (const auto* refused = std::get_if<protocol::Refused>(&answer)) {
-        if (const auto error = uploader.on_refused(*refused)) return *error;
+      if (const auto* refused = std::get_if<protocol::Refused>(&answer)) {
+        if (const auto error = transfer.on_refused(*refused)) return *error;
+      } else {
+        HYPS_TRY(const auto next, take_part(transfer, answer));
+        send(next);
       }
     }
-    if (uploader.bytes_done() > bytes_done) {
-      bytes_done = uploader.bytes_done();
-      last_progress = std::chrono::steady_clock::now();
-      progress(bytes_done, uploader.bytes_total());
+    if (transfer.bytes_done() > bytes_done) {
+      bytes_done = transfer.bytes_done();
+      last_progress = Clock::now();
+      progress(bytes_done, transfer.bytes_total());
     }
-    if (std::chrono::steady_clock::now() - last_progress > std::chrono::seconds(30)) {
+    if (Clock::now() - last_progress > std::chrono::seconds(30)) {
       return Error{ErrorKind::disconnected,
-                   "the upload stalled for 30 s; check that the hub is running"};
+                   "the transfer stalled for 30 s; check that the hub is running"};
     }
   }
+  return {};
+}
+
+Result<std::vector<protocol::FileRef>> Client::upload(
+    const std::vector<std::pair<std::filesystem::path, std::string>>& files,
+    const OnProgress& progress) {
+  runtime::FileUploader uploader;
+  std::vector<protocol::FileRef> references;
+  for (const auto& [path, name] : files) {
+    HYPS_TRY(references.emplace_back(), uploader.add(path, name));
+  }
+  HYPS_CHECK(complete(uploader, progress));
   return references;
+}
+
+Status Client::fetch(const std::vector<protocol::FileRef>& files,
+                     const std::filesystem::path& folder, const OnProgress& progress) {
+  runtime::FileFetcher fetcher(folder);
+  for (const protocol::FileRef& file : files) fetcher.want(file);
+  return complete(fetcher, progress);
 }
 
 Result<std::string> Client::download(const protocol::FileRef& file) {

@@ -61,10 +61,14 @@ class Client {
   Result<nlohmann::json> request(protocol::Message message,
                                  Milliseconds timeout = Milliseconds(10'000));
 
-  // Files by path and the name they get in the cluster. `progress(done, total)` in bytes.
+  using OnProgress = std::function<void(std::uint64_t done_bytes, std::uint64_t total_bytes)>;
+  // Files by path and the name they get in the cluster.
   Result<std::vector<protocol::FileRef>> upload(
       const std::vector<std::pair<std::filesystem::path, std::string>>& files,
-      const std::function<void(std::uint64_t, std::uint64_t)>& progress);
+      const OnProgress& progress);
+  // Downloads files of any size into `folder`, where their digests name them.
+  Status fetch(const std::vector<protocol::FileRef>& files, const std::filesystem::path& folder,
+               const OnProgress& progress);
   // Reads a small file of a model into memory.
   Result<std::string> download(const protocol::FileRef& file);
   // An output of a finished job, of at most so many bytes. It is requested up to three times,
@@ -117,6 +121,9 @@ class Client {
   // Publishes the message, at growing intervals, until the reply with this number arrives.
   Result<nlohmann::json> exchange(const bus::Message& message, std::uint64_t number,
                                   Milliseconds timeout);
+  // Drives a FileUploader or FileFetcher until it is idle.
+  template <typename Transfer>
+  Status complete(Transfer& transfer, const OnProgress& progress);
   bool enqueue(const JobId& job, Blob frame);
   Result<bool> publish_input(const protocol::Submit& picture, Properties properties);
   [[nodiscard]] bool is_forbidden(const std::string& topic) const;

@@ -29,8 +29,8 @@ struct Remove {  // a model, its plan and files; refused while it has unfinished
   HYPS_FIELDS(Remove, request, model)
 };
 
-// A copy of all that the hub has stored, made while it runs, on the hub's machine: in the folder
-// `name` below its backup_folder. Answered by Reply when it is written.
+// Copies the running hub's store into the folder `name` below its backup_folder. Without a name or
+// such a folder, the Reply lists files instead, which the sender downloads with PartGet.
 struct Backup {
   std::uint64_t request = 0;
   std::string name;

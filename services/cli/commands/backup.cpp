@@ -4,8 +4,11 @@
 #include <memory>
 
 #include "common/api/replies/replies.hpp"
+#include "common/base/printable.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/cluster/backup_download.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/output/shell_word.hpp"
 
 namespace hyps::cli {
 
@@ -17,18 +20,26 @@ struct BackupOptions {
 };
 
 Result<int> run(const Cli& cli, const BackupOptions& options) {
+  if (options.folder.empty()) return invalid("name a folder for the backup");
+  const bool is_path = options.folder.starts_with('/') || options.folder.starts_with('.');
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto reply, client->request(protocol::Backup{0, options.folder},
+  HYPS_TRY(const auto reply, client->request(protocol::Backup{0, is_path ? "" : options.folder},
                                              Milliseconds(1000LL * options.timeout_s)));
+  const bool is_here = reply.contains("files");
+  std::string folder;
+  if (is_here) {
+    HYPS_TRY(folder, download_backup(*client, reply, options.folder));
+  } else {
+    HYPS_TRY(folder, reply::read<std::string>(reply, "folder"));
+  }
   if (cli.json()) {
-    fmt::print("{}\n", reply.dump(2));
+    const nlohmann::json done{{"backup", options.folder}, {"folder", folder}, {"on_hub", !is_here}};
+    fmt::print("{}\n", done.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
     return kOk;
   }
-  HYPS_TRY(const auto done, reply::read<reply::Confirmation>(reply));
-  fmt::print(
-      "written on the hub's machine: {}\n"
-      "to start a hub from it:       hyps-hub --set data_folder={}\n",
-      done.folder, done.folder);
+  fmt::print("{:<30}{}\nto start a hub from it:       hyps-hub --set data_folder={}\n",
+             is_here ? "saved on this machine:" : "written on the hub's machine:",
+             printable(folder), shell_word(folder));
   return kOk;
 }
 
@@ -36,12 +47,12 @@ Result<int> run(const Cli& cli, const BackupOptions& options) {
 
 void add_backup(Cli& cli) {
   auto options = std::make_shared<BackupOptions>();
-  const Arguments verb =
-      cli.add_verb("backup", "Back up the running hub's store on the hub's machine", true);
+  const Arguments verb = cli.add_verb("backup", "Back up the running hub's store", true);
   verb.option("dir", &options->folder,
-              "Name of the backup, as a path relative to the hub's backup_folder")
+              "New folder on this machine. If the hub has a backup_folder, a name that does not "
+              "begin with / or . is a folder in there")
       .required();
-  verb.option("--timeout", &options->timeout_s, "Seconds to wait until it is written")
+  verb.option("--timeout", &options->timeout_s, "Seconds to wait until the hub has prepared it")
       .between(1, 86'400)
       .show_default();
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });

@@ -15,7 +15,7 @@ struct Api {
   const State& state;
   Io& io;
   HomeAssistant home_assistant;
-  Backups backups{io};
+  Backups backups{state, io};
   ClientRecords records{io};
   CameraEvents events{state, io};
   Incidents incidents{state, io};

@@ -16,14 +16,18 @@ bool is_operator(const State& s, const FromPeer& from) {
 
 }  // namespace
 
+Status check_operator(const State& s, const FromPeer& from) {
+  if (is_operator(s, from)) return {};
+  return Error{ErrorKind::unsupported,
+               "this client may not do that; use an operator's certificate or login, and do not "
+               "set its broker_sealing to off"};
+}
+
 Status check_permission(const State& s, const FromPeer& from, const protocol::Query& query) {
   const bool is_restricted = query.what == protocol::kDeleteVisits ||
                              query.what == protocol::kReleaseWorker ||
                              query.what == protocol::kForgetWorker;
-  if (!is_restricted || is_operator(s, from)) return {};
-  return Error{ErrorKind::unsupported,
-               "this client may not do that; use an operator's certificate or login, and do not "
-               "set its broker_sealing to off"};
+  return is_restricted ? check_operator(s, from) : Status();
 }
 
 }  // namespace hyps::hub

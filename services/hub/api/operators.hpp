@@ -5,6 +5,9 @@
 
 namespace hyps::hub {
 
+// Fails if the sender is no operator.
+Status check_operator(const State& s, const FromPeer& from);
+
 // Fails if only an operator may send this query, and its sender is none.
 Status check_permission(const State& s, const FromPeer& from, const protocol::Query& query);
 

@@ -123,9 +123,11 @@ struct FromClient {
   void operator()(const protocol::CameraReport& m) const {
     s.frame_load.report(peer.id, m, s.now.steady);
   }
-  void operator()(const protocol::Backup& m) const { api.backups.begin(peer, m); }
+  void operator()(const protocol::Backup& m) const { api.backups.begin(from, m); }
   void operator()(const protocol::PartPut& m) const { on_part_put(s, peer, m); }
-  void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
+  void operator()(const protocol::PartGet& m) const {
+    if (!api.backups.send_part(from, m)) on_part_get(s, peer, m);
+  }
   void operator()(const protocol::ServiceHello& m) const {
     if (!is_manager()) return drop(s, peer);
     on_manager_hello(s, peer, m);
@@ -242,7 +244,7 @@ struct Handle {
   void operator()(const RecordsScanned& e) const { s.io.complete(e); }
   void operator()(const InputNotSent& e) const { path.attempts.on_input_not_sent(e); }
   void operator()(const PartsRead& e) const {
-    for (const auto& [peer, file, offset, data] : e.parts) {
+    for (const auto& [peer, file, offset, backup_file, data] : e.parts) {
       if (data.ok()) {
         s.io.send(peer, protocol::Part{file, offset, *data});
       } else {
@@ -368,6 +370,7 @@ void Core::tick() {
   path_.outbox.tick();
   api_.home_assistant.tick(api_.records);
   api_.events.tick();
+  api_.backups.tick();
   expire_files(s);
   scrubber_.tick(s);
   file_repair_.tick(s);

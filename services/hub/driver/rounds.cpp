@@ -9,6 +9,7 @@
 #include "common/cluster/protocol/codec.hpp"
 #include "common/vision/image/shrink.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/outgoing_backup.hpp"
 
 namespace hyps::hub {
 
@@ -87,6 +88,7 @@ Peer worker_peer(const WorkerId& id) { return {bus::Role::worker, id.text}; }
 Rounds::Rounds(const Config& config, Restored restored, std::uint64_t seed, Ports ports)
     : ports_(std::move(ports)),
       backup_folder_(backup_folder(config)),
+      outgoing_backup_(outgoing_backup_folder(config)),
       core_(config, std::move(restored), seed, ports_.now()),
       aliases_(ports_.alias_key),
       outgoing_(ports_.bus,
@@ -199,11 +201,17 @@ void Rounds::read_parts() {
   const auto last = wanted_parts_.begin() + std::min(kPartsPerRead, std::ssize(wanted_parts_));
   PartsRead wanted{{wanted_parts_.begin(), last}};
   wanted_parts_.erase(wanted_parts_.begin(), last);
-  ports_.aside("parts", [store = ports_.store, wanted = std::move(wanted)]() -> Event {
-    PartsRead read = wanted;
-    for (auto& part : read.parts) part.data = store->get(file_part_key(part.file, part.offset));
-    return read;
-  });
+  ports_.aside(
+      "parts",
+      [store = ports_.store, backup = outgoing_backup_, wanted = std::move(wanted)]() -> Event {
+        PartsRead read = wanted;
+        for (auto& part : read.parts) {
+          part.data = part.backup_file.empty()
+                          ? store->get(file_part_key(part.file, part.offset))
+                          : read_backup_part(backup / part.backup_file, part.offset);
+        }
+        return read;
+      });
 }
 
 void Rounds::answer_all() {
@@ -398,7 +406,7 @@ struct Act {
       return part.offset == e.offset && part.file == e.file && part.peer == e.to;
     };
     if (wanted.size() < kMaxWantedParts && std::ranges::none_of(wanted, is_same)) {
-      wanted.push_back({e.to, e.file, e.offset});
+      wanted.push_back({e.to, e.file, e.offset, e.backup_file});
     }
   }
 
@@ -437,12 +445,35 @@ struct Act {
 
   // On another file system it copies gigabytes.
   void operator()(const WriteBackup& e) const {
+    if (e.name.empty()) return write_outgoing_backup();
     hub.ports_.aside("backup", [store = hub.ports_.store, all = hub.backup_folder_, e]() -> Event {
       const auto folder = all / e.name;
       std::ignore = create_private_folder(all);  // If this fails, so does the backup.
       const Status written = store->backup(folder);
       return BackupWritten{written.ok() ? Result<std::string>(folder.string())
                                         : Result<std::string>(written.error())};
+    });
+  }
+
+  void write_outgoing_backup() const {
+    hub.ports_.aside("backup",
+                     [store = hub.ports_.store, folder = hub.outgoing_backup_]() -> Event {
+                       std::error_code ignored;  // If this fails, so does the backup.
+                       std::filesystem::remove_all(folder, ignored);
+                       const Status written = store->backup(folder);
+                       if (!written.ok()) return BackupWritten{written.error()};
+                       auto files = list_backup_files(folder);
+                       if (files.ok()) return BackupWritten{folder.string(), std::move(*files)};
+                       std::filesystem::remove_all(folder, ignored);
+                       return BackupWritten{files.error()};
+                     });
+  }
+
+  void operator()(const DropOutgoingBackup&) const {
+    hub.ports_.aside("backup", [folder = hub.outgoing_backup_]() -> Event {
+      std::error_code ignored;  // The next backup tries again.
+      std::filesystem::remove_all(folder, ignored);
+      return BackupWritten{folder.string()};
     });
   }
 

@@ -100,6 +100,7 @@ class Rounds {
 
   const Ports ports_;
   const std::filesystem::path backup_folder_;
+  const std::filesystem::path outgoing_backup_;
   Core core_;
   std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();  // taken with the next tick
   Aliases aliases_;

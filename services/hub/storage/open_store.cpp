@@ -11,6 +11,7 @@
 #include "common/base/time.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/store/buffered_store.hpp"
+#include "services/hub/storage/outgoing_backup.hpp"
 
 namespace hyps::hub {
 
@@ -99,6 +100,8 @@ Result<std::shared_ptr<store::Store>> open_store(const Config& config,
     auto store = store::open_rocksdb(config.data_folder, encryption,
                                      Milliseconds(config.checkpoint_sync_ms));
     if (store.ok()) {
+      std::error_code ignored;  // The next backup tries again.
+      fs::remove_all(outgoing_backup_folder(config), ignored);
       close_to_other_users(config);
       if (!encryption.key.empty() && encryption.is_wanted) tell_readable_copies(config);
       return store::make_buffered_store(std::move(*store));

@@ -29,7 +29,7 @@ class Disk : public Scenario, public testing::WithParamInterface<Damage> {
     cluster_.kill("hub");
     cluster_.start("hub");  // the log becomes tables and blobs
     ASSERT_TRUE(client_.wait_workers_online(2));
-    const Outcome backup = cluster_.hyps({"backup", "before"});
+    const Outcome backup = cluster_.hyps({"backup", cluster_.folder() / "before"});
     ASSERT_EQ(backup.code, 0) << backup.errors;
     for (const auto& worker : cluster_.worker_names()) cluster_.kill(worker);
     ask_many(6);
@@ -72,7 +72,7 @@ class Disk : public Scenario, public testing::WithParamInterface<Damage> {
     std::printf("restored from the backup: %s\n",
                 cluster_.log("hub").substr(cluster_.log("hub").rfind("hyps-hub: ")).c_str());
     const fs::path copy = cluster_.folder() / "restored";
-    fs::copy(data() / "backups" / "before", copy);
+    fs::copy(cluster_.folder() / "before", copy);
     cluster_.set("hub", "data_folder=" + copy.string());
     cluster_.start("hub");
   }

@@ -91,7 +91,7 @@ TEST_F(Backup, RefusesWhatExistsAndWhatLeadsElsewhere) {
   const Outcome full = cluster_.hyps({"backup", "full"});
   EXPECT_EQ(full.code, 4) << full.errors;
   EXPECT_NE(full.errors.find("already exists"), std::string::npos) << full.errors;
-  for (const char* name : {"../outside", "/tmp/outside", ".."}) {
+  for (const char* name : {"a/../../outside", "a/.."}) {
     const Outcome outside = cluster_.hyps({"backup", name});
     EXPECT_EQ(outside.code, 4) << name;
     EXPECT_NE(outside.errors.find("below the hub's backup_folder"), std::string::npos);

@@ -24,7 +24,13 @@ class Backups : public testing::Test {
     return "refused: " + std::get<protocol::Refused>(w_.to_client.back()).message;
   }
 
-  World w_;
+  static Config with_backup_folder() {
+    Config config;
+    config.backup_folder = "/b";
+    return config;
+  }
+
+  World w_{with_backup_folder()};
 };
 
 TEST_F(Backups, AreAnsweredWhenWritten) {
@@ -57,12 +63,12 @@ TEST_F(Backups, AskedForAgainAreTheSame) {
 TEST_F(Backups, AreWrittenOneAtATime) {
   ask(1, "monday");
   ask(2, "tuesday");
-  EXPECT_NE(told().find("the backup monday is being written"), std::string::npos) << told();
+  EXPECT_NE(told().find("another backup is being written"), std::string::npos) << told();
   EXPECT_EQ(w_.backups.size(), 1U);
 }
 
 TEST_F(Backups, LeadNowhereButBelowTheirFolder) {
-  for (const char* name : {"", ".", "..", "../x", "x/../../y", "/etc", "x//y", "x/", "x/.", "a b",
+  for (const char* name : {".", "..", "../x", "x/../../y", "/etc", "x//y", "x/", "x/.", "a b",
                            ".hidden", "-rf", "x\\y", "x\ny"}) {
     ask(1, name);
     EXPECT_NE(told().find("is not a valid backup name"), std::string::npos) << name;
@@ -80,6 +86,42 @@ TEST_F(Backups, AreNotForWorkersToAskFor) {
   w_.from_worker("w1", protocol::Backup{1, "monday"});
   EXPECT_TRUE(w_.backups.empty());
   EXPECT_EQ(w_.state().tally.dropped_frames, 1);
+}
+
+TEST_F(Backups, AreDownloadedOnlyByTheOperatorWhoAsked) {
+  const protocol::FileRef file{"CURRENT", 4, digest_of("text")};
+  const auto is_refused = [&](const Peer& peer) {
+    const std::size_t before = w_.backup_parts.size();
+    w_.step(FromPeer{peer, protocol::PartGet{file.digest, 0}});
+    return w_.backup_parts.size() == before;
+  };
+  w_.from_manager(protocol::Backup{1, ""});
+  EXPECT_TRUE(w_.backups.empty());
+  ask(1, "");
+  EXPECT_EQ(w_.backups, std::vector<std::string>{""});
+  w_.step(BackupWritten{std::string("/outgoing"), {file}});
+  EXPECT_TRUE(is_refused(kManager));
+  EXPECT_TRUE(is_refused({bus::Role::client, "other"}));
+  EXPECT_TRUE(is_refused({bus::Role::worker, "w1"}));
+  EXPECT_FALSE(is_refused(kClient));
+}
+
+TEST_F(Backups, AreDeletedAMinuteAfterTheLastPartWasDownloaded) {
+  const protocol::FileRef file{"CURRENT", 4, digest_of("text")};
+  ask(1, "");
+  w_.step(BackupWritten{std::string("/outgoing"), {file}});
+  w_.advance(50'000);
+  w_.request(protocol::PartGet{file.digest, 0});
+  w_.advance(50'000);
+  EXPECT_EQ(w_.dropped_backups, 0);
+  w_.advance(11'000);
+  EXPECT_EQ(w_.dropped_backups, 1);
+  ask(2, "");
+  EXPECT_EQ(w_.backups.size(), 1U) << "the folder is still being deleted";
+  written(std::string("/outgoing"));
+  EXPECT_EQ(told(), "");
+  ask(2, "");
+  EXPECT_EQ(w_.backups.size(), 2U);
 }
 
 }  // namespace

@@ -155,6 +155,9 @@ void World::before(const Effect& effect) {
   if (const auto* e = std::get_if<StopRelay>(&effect)) relays.erase(e->id);
   if (const auto* e = std::get_if<StopValues>(&effect)) values_stopped.push_back(e->task);
   if (const auto* e = std::get_if<WriteBackup>(&effect)) backups.push_back(e->name);
+  if (const auto* e = std::get_if<SendPart>(&effect); e != nullptr && !e->backup_file.empty())
+    backup_parts.push_back(e->backup_file);
+  dropped_backups += std::holds_alternative<DropOutgoingBackup>(effect) ? 1 : 0;
   if (const auto* e = std::get_if<ShrinkPicture>(&effect)) shrinking.push_back(e->file);
   syncs += std::holds_alternative<Sync>(effect) ? 1 : 0;
   reclaims += std::holds_alternative<ReclaimSpace>(effect) ? 1 : 0;

@@ -133,8 +133,10 @@ class World : bus::Outlet, Rounds::Witness {
   std::vector<Log> logs;
   std::vector<SendCheckpoint> checkpoints;  // sent
   std::vector<StartRelay> relays_begun;
-  std::map<std::uint64_t, StartRelay> relays;                          // going on
-  std::vector<std::string> backups;                                    // begun
+  std::map<std::uint64_t, StartRelay> relays;  // going on
+  std::vector<std::string> backups;            // begun
+  std::vector<std::string> backup_parts;
+  int dropped_backups = 0;
   std::vector<Blob> shrinking;                                         // begun
   int reclaims = 0;                                                    // begun
   std::map<std::pair<std::string, std::string>, int> computed_before;  // by workers that died
