@@ -117,8 +117,9 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
                           nodes.size() == 1 || options.restart_workers);
   };
   HYPS_TRY(const std::string mosquitto, find_mosquitto());
-  HYPS_CHECK(write_file(path("mosquitto.conf"), mosquitto_config(ports, page_folder())));
-  HYPS_CHECK(start("mosquitto", {program("hyps-gateway"), "--launch-broker", path("mosquitto.conf"),
+  const fs::path settings = path("hyps-mosquitto.conf");  // A mosquitto.conf may be the user's.
+  HYPS_CHECK(write_file(settings, mosquitto_config(ports, page_folder())));
+  HYPS_CHECK(start("mosquitto", {program("hyps-gateway"), "--launch-broker", settings,
                                  path("mosquitto"), mosquitto}));
   const std::string broker = fmt::format("broker_port={}", ports.broker);
   std::vector<std::string> hub{program("hyps-hub"),

@@ -248,7 +248,7 @@ TEST_F(Up, ItsBrokerIsSetUpAsTheDeployedOne) {
     }
     return settings;
   };
-  EXPECT_EQ(settings_of(home_.path() / "up" / "mosquitto.conf"),
+  EXPECT_EQ(settings_of(home_.path() / "up" / "hyps-mosquitto.conf"),
             settings_of(source("deploy/mosquitto.conf")));
 }
 
