@@ -36,8 +36,21 @@ fail() { # MESSAGE [CODE]
 }
 has() { command -v "$1" >/dev/null; }
 
-quoted() { # TEXT, as a JSON string
-  printf '"%s"' "$(printf '%s\n' "$1" | sed 's/[\\"]/\\&/g')"
+json_string() ( # TEXT
+  LC_ALL=C rest=$1
+  printf '"'
+  while [ -n "$rest" ]; do
+    byte=${rest%"${rest#?}"}
+    rest=${rest#?}
+    case $byte in
+      [[:cntrl:]] | \\ | \") printf '\\u%04x' "'$byte" ;;
+      *) printf '%s' "$byte" ;;
+    esac
+  done
+  printf '"'
+)
+quoted() { # TEXT, as a value in which Ansible evaluates nothing
+  printf '{"__ansible_unsafe": %s}' "$(json_string "$1")"
 }
 name_of() { # HOST
   name=${1#*@}
@@ -216,7 +229,7 @@ while [ $# -gt 0 ]; do
     up:--home-assistant) settings="$settings,\"hub.home_assistant\": \"homeassistant\"" ;;
     up:--set)
       [ "${value#*=}" != "$value" ] || fail "write --set SERVICE.KEY=VALUE"
-      settings="$settings,$(quoted "${value%%=*}"): $(quoted "${value#*=}")"
+      settings="$settings,$(json_string "${value%%=*}"): $(quoted "${value#*=}")"
       ;;
     up:--image)
       choose_package false

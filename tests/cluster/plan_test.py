@@ -18,7 +18,7 @@ from terminal import run_in_terminal
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "deploy/ansible/filter_plugins"))
-from plan import host_path, loading_mb, make_plan  # noqa: E402
+from plan import host_path, loading_mb, make_plan, yaml_string  # noqa: E402
 
 
 def fresh(number):
@@ -32,7 +32,7 @@ def fresh(number):
 def render(template, **variables):
     environment = jinja2.Environment(trim_blocks=True)
     environment.filters.update(to_json=json.dumps, from_json=json.loads, dirname=os.path.dirname,
-                               quote=str)
+                               quote=str, hyps_yaml_string=yaml_string)
     text = (ROOT / "deploy/ansible/templates" / template).read_text()
     return environment.from_string(text).render(variables)
 
@@ -351,7 +351,7 @@ import json, os, sys
 words, variables = sys.argv[1:], os.environ
 if words == ["--version"]:
     sys.exit(print("ansible-playbook " + variables["VERSION"]))
-options = json.load(open(words[3][1:]))
+options = json.load(open(words[3][1:]), object_hook=lambda one: one.get("__ansible_unsafe", one))
 playbook = os.path.basename(words[-1])[:-5]
 given = sys.stdin.read()[:-1] if "-" in words else ""
 print(json.dumps(dict(name=playbook, words=words, options=options, password=given,

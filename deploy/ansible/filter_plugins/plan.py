@@ -4,6 +4,7 @@ The functions are pure. A machine's record holds the options of the last run, so
 left out keeps its value. Releases before 0.8.0 wrote no `closed`, and had certificates only if
 `secure` is true.
 """
+import json
 import re
 from ipaddress import IPv4Address, IPv4Network
 from pathlib import PurePosixPath
@@ -342,6 +343,13 @@ def host_path(path: str, mounts: list[Json]) -> str:
     return str(inside)
 
 
+def yaml_string(text: str) -> str:
+    """Quotes the text for YAML, which cannot read JSON's escapes for emoji."""
+    return re.sub("[^ -~]", lambda found: f"\\U{ord(found[0]):08x}",
+                  json.dumps(text, ensure_ascii=False))
+
+
 class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
-        return {"hyps_plan": make_plan, "hyps_loading_mb": loading_mb, "hyps_host_path": host_path}
+        return {"hyps_plan": make_plan, "hyps_loading_mb": loading_mb,
+                "hyps_yaml_string": yaml_string, "hyps_host_path": host_path}

@@ -47,7 +47,7 @@
   ansible.builtin.lineinfile:
     path: /etc/hyps/{{ service }}.yaml
     regexp: "^{{ key }}:"
-    line: "{{ key }}: {{ item.value | to_json }}"
+    line: "{{ key }}: {{ item.value | hyps_yaml_string }}"
     state: "{{ 'present' if item.value else 'absent' }}"
   loop: "{{ machine.settings | dict2items }}"
   register: written
