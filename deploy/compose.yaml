@@ -41,6 +41,9 @@ x-environment: &environment
 # That is not the default, because not every engine may mount this folder.
 x-avahi: &avahi ${AVAHI_FOLDER:-/dev/null}:/run/avahi-daemon:ro
 
+# Backups are in no volume, so that they outlive `down --volumes`.
+x-backups: &backups ./backups:/backups
+
 # The health checks run docker/health. Each starts several processes, so only the services that others
 # wait for are checked often.
 x-health: &health
@@ -101,6 +104,8 @@ services:
       - worker4-keys:/keys/worker4
       - metrics-key:/secrets/metrics
       - grafana-password:/secrets/grafana
+      - hub:/var/lib/hyps/hub
+      - *backups
       - *avahi
 
   # This container holds the authority's key. It lets machines join, and runs `hyps access` and `hyps certs`.
@@ -151,6 +156,7 @@ services:
       <<: *environment
       HYPS_ID: hub
       TMPDIR: /var/lib/hyps/hub
+      HYPS_BACKUP_FOLDER: /backups
       HYPS_SHOW_PICTURES: ${SHOW_PICTURES:-false}
       HYPS_STORE_EVENT_PICTURES: ${STORE_EVENT_PICTURES:-false}
       HYPS_HOME_ASSISTANT: ${HOME_ASSISTANT:-}
@@ -160,7 +166,7 @@ services:
     ports:
       - "${BROKER_BIND:-127.0.0.1}:${METRICS_PORT:-9184}:9184"
     mem_limit: ${HUB_MEM_LIMIT:-1g}
-    volumes: ["hub:/var/lib/hyps/hub", "hub-keys:/etc/hyps/certs:ro", "policy:/etc/hyps/certs/hyps-access:ro", "metrics-key:/etc/hyps/metrics:ro"]
+    volumes: ["hub:/var/lib/hyps/hub", "hub-keys:/etc/hyps/certs:ro", "policy:/etc/hyps/certs/hyps-access:ro", "metrics-key:/etc/hyps/metrics:ro", *backups]
     depends_on:
       mosquitto: {condition: service_healthy}
     healthcheck:
@@ -170,6 +176,7 @@ services:
   manager:
     <<: *service
     command: ["hyps-start", "hyps-manager"]
+    tmpfs: [] # Users run commands here, and a file that they saved in /tmp would vanish.
     environment:
       <<: *environment
       HYPS_ID: manager

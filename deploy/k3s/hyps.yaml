@@ -113,7 +113,7 @@ spec:
           ports: [{containerPort: 8885}]
           resources: *small
           securityContext: *alone
-          volumeMounts: [*authority]
+          volumeMounts: [*authority, {name: backups, mountPath: /backups}]
         - name: broker
           image: hyps
           imagePullPolicy: IfNotPresent
@@ -224,6 +224,7 @@ spec:
             - {name: keys, subPath: gateway, mountPath: /etc/hyps/certs, readOnly: true}
             - {name: uploads, mountPath: /var/tmp} # It holds models from the dashboard.
       volumes:
+        - {name: backups, emptyDir: {}} # A backup waits here for `kubectl cp`.
         - {name: scratch, emptyDir: {}}
         - {name: uploads, emptyDir: {}}
         - {name: keys, emptyDir: {}}

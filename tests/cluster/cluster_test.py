@@ -32,6 +32,7 @@ KEYS = Path.home() / ".hyps/clusters/pi1"
 THREE = ["pi1", "pi2", "pi3"]
 FOUR = [*THREE, "pi4"]
 FLOATING = "10.77.0.50"
+STORE = "/var/lib/docker/volumes/hyps_hub/_data"
 
 
 def shell(commands):
@@ -125,6 +126,51 @@ class Cluster(unittest.TestCase):
         self.assertIn("pi2 does not run: ", cluster_sh("status", *hosts, code=1))
         self.assertIn("kept: ready", cluster_sh("up", *hosts))
 
+    def assert_saved_files_reach_the_disk(self):
+        pi = self.pis[1]
+        odd = '/var/lib/it\'s a "folder", with: $signs'
+        pi.ssh(f"sudo mkdir /data {shlex.quote(odd)} && sudo ln -s /var/lib /data/link")
+
+        def saves(folder, path):
+            command = f"cd {shlex.quote(folder)} && {INFER} --save {shlex.quote(path)}"
+            said = pi.ssh(f"sudo sh -c {shlex.quote(command)} 2>&1; echo exit $?")
+            is_saved = said.endswith("exit 0\n")
+            found = pi.ssh(f"sudo cat {shlex.quote(str(Path(folder, path)))} 2>/dev/null || :")
+            self.assertEqual("star" in found, is_saved, said)
+            return is_saved
+        for folder, path in (("/data", "a.csv"), ("/", "/data/b.csv"), (odd, "c.csv"),
+                             ("/root", "d.csv"), ("/", "/dev/shm/e.csv"), ("/var/log", "f.csv")):
+            self.assertTrue(saves(folder, path), (folder, path))
+        for folder, path in (("/", "g.csv"), ("/etc", "h.csv"), ("/usr/local", "i.csv"),
+                             ("/root", "/var/lib/j.csv"), ("/data", "link/k.csv")):
+            self.assertFalse(saves(folder, path), (folder, path))
+
+    def assert_backup_from_another_machine_restores(self):
+        first, second = self.pis[:2]
+        first.ssh(f"hyps deploy {MODELS}/shapes.onnx --name saved")
+        backup, restore, *_ = commands_in("docs/upgrade.md", "Backup")
+        second.ssh(backup)
+        self.assertEqual(second.ssh("stat -c %a monday"), "700\n")
+        first.ssh("hyps remove saved")
+        shell("ssh pi2 tar -c monday | ssh pi1 tar -x")
+        first.ssh("set -e\n" + restore.replace("sudo systemctl", "docker").replace(
+            "/var/lib/hyps/hub", STORE))
+        wait_until(lambda: '"star"' in first.ssh(f"{INFER} --model saved -o json || :"),
+                   "the restored model")
+        first.ssh("hyps remove saved")
+
+    def assert_deleting_keeps_the_users_files(self, hosts):
+        pi = self.pis[0]
+        pi.ssh(f"sudo mkdir {STORE}/backups && sudo cp -a monday {STORE}/backups")  # As 0.7.0 did.
+        pi.write("opt/hyps/compose.override.yaml", "services: {}\n")
+        pi.ssh("docker volume create --label com.docker.compose.project=hyps hyps_mine")
+        said = cluster_sh("down", "--delete-data", *hosts)
+        pi.ssh("sudo diff -r monday " + re.search(r"/var/backups/\S+", said)[0] + "/monday")
+        self.assertEqual(pi.ssh("ls -A /opt/hyps; docker volume ls -q").split(),
+                         ["compose.override.yaml", "hyps_mine"])
+        for other in self.pis[1:]:
+            self.assertFalse((other.root / "opt/hyps").exists())
+
     def test_unfit_machines_are_named_before_anything_changes(self):
         self.assertIn("pi5 is unreachable", cluster_sh("up", "pi1", "pi5", code=1))
         self.pis[1].write("usr/local/bin/dpkg", "#!/bin/sh\necho armhf\n")
@@ -149,6 +195,8 @@ class Cluster(unittest.TestCase):
         listen, kill = (text.replace("PASSWORD", password_in(report)) for text in (listen, kill))
         for worker in ask(self.pis[0], "workers")["workers"]:
             self.assertEqual((worker["zone"], worker["cores"]), ("safe", os.cpu_count()))
+        self.assert_saved_files_reach_the_disk()
+        self.assert_backup_from_another_machine_restores()
         self.assertIn("horizontal", shell(split))
         subscribe, select = listen.split("|")
 
@@ -190,6 +238,7 @@ class Cluster(unittest.TestCase):
         assert_strangers_get_nothing(self, self.pis[3], self.pis[:3],
                                      [1883, 8080, *PORTS, *CONTROL_PORTS])
         self.assert_additions_restart_nothing()
+        self.assert_deleting_keeps_the_users_files(FOUR)
 
     def test_no_accepted_job_is_lost_in_faults_and_a_change_of_settings(self):
         cluster_sh("up", "--control-nodes", 3, "--anonymous", *THREE)

@@ -6,6 +6,7 @@ source "$(dirname "$0")/machine.sh"
 install_old() {
   cd /
   dpkg --purge hyps
+  rm -rf /etc/hyps /var/lib/hyps # Purging keeps the user's own files.
   dpkg --install /root/old.deb
   cd /usr/share/hyps/models
 }
