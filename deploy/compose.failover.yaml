@@ -34,6 +34,7 @@ x-hub: &hub
 x-manager: &manager
   <<: *service
   command: ["hyps-manager"]
+  tmpfs: [] # Users run commands here, and a file that they saved in /tmp would vanish.
   volumes: ["/var/lib/hyps/cache"]
   mem_limit: 2g
 

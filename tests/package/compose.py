@@ -93,6 +93,25 @@ def check_defaults() -> None:
     )
 
 
+def check_backups(machine: Machine) -> None:
+    say("backups leave the hub's volume, and a command cannot save files in /tmp")
+    project = Project(machine, "compose.yaml")
+    mount = f"{machine.folder}/backups:{project['hub'].environment['HYPS_BACKUP_FOLDER']}:rw"
+    assert all(mount in project.services[name]["volumes"] for name in ("setup", "hub"))
+    assert not project.services["manager"].get("tmpfs")
+    old, backups = machine.volume("old-hub", UID) / "backups", machine.volume("backups")
+    setup = project["setup"]
+    setup.mounts = [mount for mount in setup.mounts if mount[1] != "/var/lib/hyps/hub"]
+    setup.mounts += [(old.parent, "/var/lib/hyps/hub", False), (backups, "/backups", False)]
+    for text in "first", "second":
+        (old / "monday").mkdir(parents=True)
+        (old / "monday/CURRENT").write_text(text)
+        machine.output(setup)
+        assert not old.exists()
+    kept = sorted((file.read_text(), file.stat().st_uid) for file in backups.rglob("CURRENT"))
+    assert kept == [("first", UID), ("second", UID)], kept
+
+
 def check_addresses(machine: Machine) -> None:
     say("only a cluster whose ports are on loopback may be open")
     for bind, is_loopback in {
@@ -199,6 +218,7 @@ def test(machine: Machine) -> None:
     Project(machine, "compose.worker.yaml", BROKER_HOST="mosquitto").up("worker1")
     for key in machine.folder.rglob("*.key"):
         assert key.stat().st_mode & 0o007 == 0, f"anybody can read {key}"
+    check_backups(machine)
     say("passed")
 
 

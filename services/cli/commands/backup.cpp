@@ -30,7 +30,8 @@ Result<int> run(const Cli& cli, const BackupOptions& options) {
   if (is_here) {
     HYPS_TRY(folder, download_backup(*client, reply, options.folder));
   } else {
-    HYPS_TRY(folder, reply::read<std::string>(reply, "folder"));
+    HYPS_TRY(const auto written, reply::read<reply::Confirmation>(reply));
+    folder = written.folder;
   }
   if (cli.json()) {
     const nlohmann::json done{{"backup", options.folder}, {"folder", folder}, {"on_hub", !is_here}};

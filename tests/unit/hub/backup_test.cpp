@@ -89,21 +89,23 @@ TEST_F(Backups, AreNotForWorkersToAskFor) {
 }
 
 TEST_F(Backups, AreDownloadedOnlyByTheOperatorWhoAsked) {
+  const Peer asker{bus::Role::client, "asker"};
+  const Peer manager{bus::Role::manager, "asker"};
   const protocol::FileRef file{"CURRENT", 4, digest_of("text")};
   const auto is_refused = [&](const Peer& peer) {
     const std::size_t before = w_.backup_parts.size();
     w_.step(FromPeer{peer, protocol::PartGet{file.digest, 0}});
     return w_.backup_parts.size() == before;
   };
-  w_.from_manager(protocol::Backup{1, ""});
+  w_.step(FromPeer{manager, protocol::Backup{1, ""}});
   EXPECT_TRUE(w_.backups.empty());
-  ask(1, "");
+  w_.step(FromPeer{asker, protocol::Backup{1, ""}});
   EXPECT_EQ(w_.backups, std::vector<std::string>{""});
   w_.step(BackupWritten{std::string("/outgoing"), {file}});
-  EXPECT_TRUE(is_refused(kManager));
+  EXPECT_TRUE(is_refused(manager));
   EXPECT_TRUE(is_refused({bus::Role::client, "other"}));
   EXPECT_TRUE(is_refused({bus::Role::worker, "w1"}));
-  EXPECT_FALSE(is_refused(kClient));
+  EXPECT_FALSE(is_refused(asker));
 }
 
 TEST_F(Backups, AreDeletedAMinuteAfterTheLastPartWasDownloaded) {
