@@ -1,6 +1,7 @@
 #include "services/worker/bundle_cache.hpp"
 
 #include <algorithm>
+#include <fstream>
 #include <set>
 #include <system_error>
 #include <utility>
@@ -38,6 +39,16 @@ void list(const fs::path& folder, const std::set<Digest>& kept, std::vector<Cach
   }
 }
 
+std::set<Digest> digests_in(const fs::path& folder) {
+  std::set<Digest> digests;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(folder, error)) {
+    if (const auto digest = Digest::from_hex(entry.path().filename().string()))
+      digests.insert(*digest);
+  }
+  return digests;
+}
+
 void remove_unfinished(const fs::path& folder) {
   std::vector<fs::path> unfinished;
   std::error_code error;
@@ -55,7 +66,7 @@ BundleCache::BundleCache(fs::path folder, std::uint64_t limit_bytes, std::uint64
 Status BundleCache::open() {
   std::error_code error;
   fs::remove_all(folder_ / "open", error);
-  for (const char* name : {"files", "packed", "open"}) {
+  for (const char* name : {"files", "packed", "open", "claims"}) {
     error = create_private_folder(folder_ / name);
     if (error) return failed("create", folder_ / name, error);
   }
@@ -75,8 +86,14 @@ void BundleCache::touch(const fs::path& file) {
   fs::last_write_time(file, last_use_, ignored);
 }
 
-bool BundleCache::keep(const std::vector<protocol::FileRef>& files) {
+bool BundleCache::keep(const std::vector<protocol::FileRef>& files,
+                       const std::map<Digest, std::vector<Digest>>& networks) {
   const std::lock_guard lock(mutex_);
+  networks_.emplace();
+  for (const auto& [network, assigned] : networks) {
+    networks_->insert(network);
+    write_claims(network, assigned);
+  }
   for (const Digest& used : kept_) touch(files_folder() / used.hex());  // until now
   kept_.clear();
   kept_bytes_ = 0;
@@ -86,6 +103,46 @@ bool BundleCache::keep(const std::vector<protocol::FileRef>& files) {
     touch(files_folder() / file.digest.hex());
   }
   return evict();
+}
+
+void BundleCache::claim(const Digest& network, const std::vector<Digest>& files) {
+  const std::lock_guard lock(mutex_);
+  write_claims(network, files);
+}
+
+// A claim that cannot be written only means that its file may have to be fetched or packed again.
+void BundleCache::write_claims(const Digest& network, const std::vector<Digest>& files) const {
+  const fs::path claims = folder_ / "claims" / network.hex();
+  std::error_code ignored;
+  for (const Digest& file : files) {
+    if (fs::exists(claims / file.hex(), ignored)) continue;
+    fs::create_directories(claims, ignored);
+    std::ofstream(claims / file.hex()).close();
+  }
+}
+
+void BundleCache::remove_unneeded() {
+  const std::lock_guard lock(mutex_);
+  remove_unclaimed();
+}
+
+void BundleCache::remove_unclaimed() const {
+  if (!networks_) return;
+  std::error_code ignored;
+  std::set<Digest> needed = kept_;
+  for (const Digest& network : digests_in(folder_ / "claims")) {
+    const fs::path claims = folder_ / "claims" / network.hex();
+    if (networks_->contains(network)) {
+      needed.merge(digests_in(claims));
+    } else {
+      fs::remove_all(claims, ignored);
+    }
+  }
+  for (const char* name : {"files", "packed"}) {
+    for (const Digest& file : digests_in(folder_ / name)) {
+      if (!needed.contains(file)) fs::remove(folder_ / name / file.hex(), ignored);
+    }
+  }
 }
 
 fs::path BundleCache::packed_file(const Digest& key) const {
@@ -106,6 +163,7 @@ std::uint64_t BundleCache::room_on_disk() const {
 }
 
 bool BundleCache::evict() {
+  remove_unclaimed();
   std::vector<CachedFile> cached;
   list(files_folder(), kept_, cached);
   list(folder_ / "packed", {}, cached);

@@ -166,7 +166,7 @@ void Core::on_message(const protocol::Assign& assign) {
     ++tasks_.counters().stale;
     return;
   }
-  add(partitions_.assign(assign.partitions, assign.reserves));
+  add(partitions_.assign(assign.partitions, assign.reserves, assign.networks));
   drop_unassigned();
   log(Log::Level::info, "assigned", {{"partitions", std::to_string(assign.partitions.size())}});
   beat();

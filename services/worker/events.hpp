@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <variant>
 #include <vector>
@@ -140,6 +141,8 @@ struct Fetch {  // answered by Fetched or FetchFailed
 };
 struct Keep {  // files the cache may not evict; all others it may
   std::vector<protocol::FileRef> files;
+  // The networks whose files the cache should not delete, each with those that are assigned.
+  std::map<Digest, std::vector<Digest>> networks = {};
 };
 struct Load {  // answered by Loaded or LoadFailed
   Serial serial = 0;

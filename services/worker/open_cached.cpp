@@ -74,6 +74,7 @@ Opened open_cached(const Load& load, BundleCache& cache, engine::Engine& engine,
   packing.shared = common_packing(load, cache, engine, mapped);
   std::vector<Digest> used{packing.key};
   if (packing.shared) used.push_back(packing.shared->key);
+  cache.claim(load.partition.network, used);
   const auto opened = [&](BundleCache::Check check) {
     auto runner = open_with(load, cache, engine, packing, check, kept);
     if (runner && packing.shared) {

@@ -108,9 +108,11 @@ Partition Partitions::make(const AssignedPartition& assigned) {
   return partition;
 }
 
-Effects Partitions::assign(const std::vector<AssignedPartition>& partitions, std::size_t reserves) {
+Effects Partitions::assign(const std::vector<AssignedPartition>& partitions, std::size_t reserves,
+                           const std::vector<Digest>& networks) {
   Effects effects;
   Keep keep;
+  for (const Digest& network : networks) keep.networks.try_emplace(network);
   std::map<PartitionKey, Partition> next;
   for (const AssignedPartition& assigned : partitions) {
     const PartitionKey key{assigned.plan, assigned.partition};
@@ -122,8 +124,10 @@ Effects Partitions::assign(const std::vector<AssignedPartition>& partitions, std
     now->second.order = next.size();
     now->second.is_reserve = next.size() + reserves > partitions.size();
     now->second.assigned.epoch = assigned.epoch;
+    now->second.assigned.network = assigned.network;
     if (now->second.state == PartitionState::refused) continue;
     keep.files.insert(keep.files.end(), assigned.files.begin(), assigned.files.end());
+    for (const auto& file : assigned.files) keep.networks[assigned.network].push_back(file.digest);
   }
   for (const auto& [key, old] : partitions_) {
     const auto stays = next.find(key);

@@ -72,7 +72,7 @@ class Partitions {
   // Takes over the whole set: keeps what stays, fetches what is new, unloads what is gone.
   // The last ones may be reserves.
   Effects assign(const std::vector<protocol::AssignedPartition>& partitions,
-                 std::size_t reserves = 0);
+                 std::size_t reserves = 0, const std::vector<Digest>& networks = {});
 
   [[nodiscard]] Partition* find(const PartitionKey& key);
   [[nodiscard]] Partition* find(Serial serial);

@@ -165,6 +165,7 @@ void Shell::check_fetches() {
       step(FetchFailed{serial, fetcher_.problem()});
     }
   }
+  if (!ended.empty()) cache_.remove_unneeded();  // The model may have been removed meanwhile.
 }
 
 void Shell::check_ended() {
@@ -253,7 +254,7 @@ void Shell::perform(const Fetch& effect) {
 }
 
 void Shell::perform(const Keep& effect) {
-  if (cache_.keep(effect.files)) return;
+  if (cache_.keep(effect.files, effect.networks)) return;
   runtime::log_warn("cache.full", {{"limit_bytes", std::to_string(options_.cache_bytes)},
                                    {"why", "the assigned bundles alone exceed cache_bytes"}});
 }

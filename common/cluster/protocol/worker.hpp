@@ -151,7 +151,8 @@ struct AssignedPartition {
   std::uint64_t memory_bytes = 0;
   std::vector<FileRef> files;  // its bundle
   Epoch epoch = 0;             // of this route
-  HYPS_FIELDS(AssignedPartition, plan, partition, kind, memory_bytes, files, epoch)
+  Digest network = {};         // One of Assign::networks, or zero if only older jobs use the plan.
+  HYPS_FIELDS(AssignedPartition, plan, partition, kind, memory_bytes, files, epoch, network)
 };
 
 // The whole of a worker's work; replaces what it had.
@@ -160,7 +161,10 @@ struct Assign {
   std::vector<AssignedPartition> partitions;
   // The last partitions are reserves. They rarely run, and so get only the memory that is left.
   std::uint32_t reserves = 0;
-  HYPS_FIELDS(Assign, incarnation, partitions, reserves)
+  // These identify the weights of all deployed models. The worker keeps what it has of them, even
+  // while it is not assigned, and deletes its other files.
+  std::vector<Digest> networks = {};
+  HYPS_FIELDS(Assign, incarnation, partitions, reserves, networks)
 };
 
 // Consecutive tasks of a job for one worker (FORMAT.md, "Task assignments").

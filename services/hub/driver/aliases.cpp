@@ -51,7 +51,15 @@ void Aliases::reveal_in(std::string& text) {
 
 void Aliases::hide(protocol::Message& message) {
   if (auto* assign = std::get_if<protocol::Assign>(&message)) {
-    for (auto& assigned : assign->partitions) assigned.plan.text = alias_of(assigned.plan.text);
+    // The digest of a published network would name it too.
+    const auto hide_network = [&](Digest& network) {
+      if (!key_.empty()) network = digest_of(seal::pseudonym(key_, network.hex()));
+    };
+    for (auto& assigned : assign->partitions) {
+      assigned.plan.text = alias_of(assigned.plan.text);
+      hide_network(assigned.network);
+    }
+    for (Digest& network : assign->networks) hide_network(network);
   } else if (auto* assignment = std::get_if<protocol::TaskAssignment>(&message)) {
     for (auto& step : assignment->steps) step.task = hidden(step.task);
   } else if (auto* forget = std::get_if<protocol::Forget>(&message)) {

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "services/hub/models/networks.hpp"
 #include "services/hub/scheduler/electorate.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
@@ -68,6 +69,7 @@ protocol::Assign work_of(const State& s, const Worker& worker) {
       assign.partitions.push_back(std::move(assigned));
     }
   }
+  name_networks(s, assign);
   // A worker grants its memory in this order.
   const std::set<PartitionKey> reserves = reserves_of(s, worker);
   const auto rest = std::stable_partition(assign.partitions.begin(), assign.partitions.end(),
@@ -79,11 +81,11 @@ protocol::Assign work_of(const State& s, const Worker& worker) {
 }
 
 bool same_work(const protocol::Assign& a, const protocol::Assign& b) {
-  return a.incarnation == b.incarnation &&
+  return a.incarnation == b.incarnation && a.networks == b.networks &&
          std::equal(a.partitions.begin(), a.partitions.end(), b.partitions.begin(),
                     b.partitions.end(), [](const auto& x, const auto& y) {
                       return x.plan == y.plan && x.partition == y.partition && x.epoch == y.epoch &&
-                             x.files == y.files;
+                             x.files == y.files && x.network == y.network;
                     });
 }
 

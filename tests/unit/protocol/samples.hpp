@@ -54,7 +54,10 @@ inline std::vector<Message> samples() {
       TaskFailure{task, 3, FailureCode::not_finite, "the scores are NaN"},
       Lacking{task, 6},
       SayHello{},
-      Assign{9, {{PlanId("p"), PartitionName("v02"), "v", 99, sample_files(), 5}, {}}, 1},
+      Assign{9,
+             {{PlanId("p"), PartitionName("v02"), "v", 99, sample_files(), 5, {3, 4}}, {}},
+             1,
+             {{3, 4}}},
       TaskAssignment{
           {{task, 7, {{"x", 16, {5, 6}}}, false, {"x"}, {"t"}, true}, {task, 8, {}, true, {"t"}}}},
       Forget{task},

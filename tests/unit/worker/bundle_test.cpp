@@ -237,6 +237,53 @@ TEST(WorkerCache, ARottenFileIsDeletedAndSaid) {
   EXPECT_FALSE(is_there(folder.path(), file));
 }
 
+const Digest kCats = digest_of("cats");
+const Digest kDogs = digest_of("dogs");
+
+std::map<Digest, std::vector<Digest>> network_with(const std::vector<protocol::FileRef>& files) {
+  std::vector<Digest> digests(files.size());
+  std::ranges::transform(files, digests.begin(), &protocol::FileRef::digest);
+  return {{kCats, digests}};
+}
+
+TEST(WorkerCache, KeepsTheFilesOfDeployedNetworksAcrossARestartAndNoOthers) {
+  const TemporaryFolder folder;
+  BundleCache first(folder.path(), 1000);
+  ASSERT_TRUE(first.open().ok());
+  const auto cats = put(folder.path(), "f", "cats");
+  const auto dogs = put(folder.path(), "f", "dogs");
+  const auto both = put(folder.path(), "f", "both");
+  EXPECT_TRUE(first.keep({cats, dogs, both}, {{kCats, {cats.digest, both.digest}},
+                                              {kDogs, {dogs.digest, both.digest}}}));
+  for (const Digest& network : {kCats, kDogs}) {
+    first.claim(network, {network});
+    ASSERT_TRUE(write_file(first.packed_file(network), "packed").ok());
+  }
+
+  BundleCache cache(folder.path(), 1000);
+  ASSERT_TRUE(cache.open().ok());
+  cache.remove_unneeded();
+  EXPECT_TRUE(is_there(folder.path(), dogs)) << "the hub has not answered yet";
+  EXPECT_TRUE(cache.keep({}, {{kCats, {}}}));
+  EXPECT_TRUE(is_there(folder.path(), cats));
+  EXPECT_TRUE(is_there(folder.path(), both));
+  EXPECT_TRUE(fs::exists(cache.packed_file(kCats)));
+  EXPECT_FALSE(is_there(folder.path(), dogs));
+  EXPECT_FALSE(fs::exists(cache.packed_file(kDogs)));
+}
+
+TEST(WorkerCache, DeletesWeightsThatWerePackedWhileTheirModelWasRemoved) {
+  const TemporaryFolder folder;
+  BundleCache cache(folder.path(), 1000);
+  ASSERT_TRUE(cache.open().ok());
+  EXPECT_TRUE(cache.keep({}, {}));
+  cache.claim(kDogs, {kDogs});
+  ASSERT_TRUE(write_file(cache.packed_file(kDogs), "packed").ok());
+  cache.use_packed({kDogs});
+  EXPECT_TRUE(fs::is_empty(folder.path() / "packed"));
+  EXPECT_TRUE(fs::is_empty(folder.path() / "claims"));
+}
+
 TEST(WorkerCache, TheLeastRecentlyUsedGoFirstAndAssignedOnesNever) {
   const TemporaryFolder folder;
   BundleCache cache(folder.path(), 25);
@@ -248,12 +295,13 @@ TEST(WorkerCache, TheLeastRecentlyUsedGoFirstAndAssignedOnesNever) {
     fs::last_write_time(folder.path() / "files" / files.back().digest.hex(),
                         long_ago + std::chrono::hours(i));
   }
-  EXPECT_TRUE(cache.keep({files[0]}));  // the oldest, but assigned
+  EXPECT_TRUE(cache.keep({files[0]}, network_with(files)));  // the oldest, but assigned
   EXPECT_TRUE(is_there(folder.path(), files[0]));
   EXPECT_FALSE(is_there(folder.path(), files[1]));
   EXPECT_FALSE(is_there(folder.path(), files[2]));
   EXPECT_TRUE(is_there(folder.path(), files[3]));
-  EXPECT_FALSE(cache.keep({files[0], {"g", 100, digest_of("large")}})) << "above the bound alone";
+  EXPECT_FALSE(cache.keep({files[0], {"g", 100, digest_of("large")}}, network_with({})))
+      << "above the bound alone";
   EXPECT_TRUE(is_there(folder.path(), files[0]));
 }
 
@@ -267,8 +315,8 @@ TEST(WorkerCache, WhatWasUsedLastStaysWhateverTheClockSays) {
   BundleCache cache(folder.path(), 20);
   ASSERT_TRUE(cache.open().ok());
   const auto used = put(folder.path(), "f", "used now");
-  EXPECT_TRUE(cache.keep({used}));
-  EXPECT_TRUE(cache.keep({{"g", 10, digest_of("to be fetched")}}));
+  EXPECT_TRUE(cache.keep({used}, network_with({before, used})));
+  EXPECT_TRUE(cache.keep({{"g", 10, digest_of("to be fetched")}}, network_with({})));
   EXPECT_TRUE(is_there(folder.path(), used));
   EXPECT_FALSE(is_there(folder.path(), before));
 }
@@ -280,10 +328,10 @@ TEST(WorkerCache, WhatIsNotNeededMakesRoomOnAFullDisk) {
   BundleCache cache(folder.path(), kAll, kAll);
   ASSERT_TRUE(cache.open().ok());
   const auto needed = put(folder.path(), "f", "needed");
-  const auto old = put(folder.path(), "f", "of an old model");
-  EXPECT_TRUE(cache.keep({needed}));
+  const auto old = put(folder.path(), "f", "of an old plan");
+  EXPECT_TRUE(cache.keep({needed}, network_with({needed, old})));
   EXPECT_TRUE(is_there(folder.path(), old)) << "all that is needed is here";
-  EXPECT_TRUE(cache.keep({needed, {"g", 100, digest_of("to be fetched")}}));
+  EXPECT_TRUE(cache.keep({needed, {"g", 100, digest_of("to be fetched")}}, network_with({})));
   EXPECT_TRUE(is_there(folder.path(), needed));
   EXPECT_FALSE(is_there(folder.path(), old));
 }

@@ -241,7 +241,7 @@ class WorkerPackedTiles : public ::testing::Test {
       }
     }
     ASSERT_EQ(loads_.size(), 2U);
-    EXPECT_TRUE(cache_.keep(all));
+    EXPECT_TRUE(cache_.keep(all, {{Digest(), {}}}));
   }
   static cnn::Graph wide_graph() {
     Random random(3);
