@@ -2,6 +2,7 @@
 import fcntl
 import json
 import os
+import shutil
 import sys
 import unittest
 from pathlib import Path
@@ -57,6 +58,14 @@ class Networks(unittest.TestCase):
         after = self.run_case(case, folder)["outputs"][0]["values"]
         np.testing.assert_allclose(after, np.add(before, 1), atol=1e-5)
         self.assertEqual(len(list(self.site.home.glob(".cache/hyps/converted/*/*"))), 1)
+
+    def test_the_next_conversion_removes_those_of_deleted_folders(self):
+        folders = [self.save(files_of(CASES["resnet"])) for _ in range(3)]
+        for folder in folders[:2]:
+            self.site.hyps("inspect", folder, "--input", "1x3x32x32")
+        shutil.rmtree(folders[0])
+        self.site.hyps("inspect", folders[2], "--input", "1x3x32x32")
+        self.assertEqual(len(list(self.site.home.glob(".cache/hyps/converted/*/*"))), 2)
 
     def test_a_conversion_that_is_in_use_stays(self):
         folder = self.save(files_of(CASES["resnet"]))

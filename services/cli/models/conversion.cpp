@@ -64,6 +64,19 @@ void remove_unused_conversions(const fs::path& place) {
   }
 }
 
+// Training saves a folder for each checkpoint, and most of them are deleted later.
+void remove_conversions_of_deleted_folders(const fs::path& cache) {
+  std::error_code error, ignored;
+  for (fs::directory_iterator at(cache, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().extension() != ".source") continue;
+    const auto source = read_text_file(at->path(), kMaxJsonBytes);
+    if (!source || fs::status(*source, ignored).type() != fs::file_type::not_found) continue;
+    const fs::path place = fs::path(at->path()).replace_extension();
+    const Descriptor lock = Descriptor::for_writing(place.string() + ".lock", O_CREAT, 0666);
+    if (::flock(lock.number(), LOCK_EX | LOCK_NB) == 0) remove_unused_conversions(place);
+  }
+}
+
 }  // namespace
 
 Error with_export_advice(Error error, const std::string& origin) {
@@ -121,6 +134,8 @@ Result<fs::path> convert(const fs::path& folder, const cnn::Shape& input) {
   }
   if (hold(file)) return file;
   remove_unused_conversions(place);
+  (void)write_file(place.string() + ".source", fs::canonical(folder, error).string());
+  remove_conversions_of_deleted_folders(place.parent_path());
   const fs::path partial = place / "partial";
   fs::create_directories(partial, error);
   const Status written = write_network(config, weights, input, partial / "model.onnx");
