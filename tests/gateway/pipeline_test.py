@@ -163,7 +163,7 @@ class Pipelines(unittest.TestCase):
         eventually(lambda: "only input is an image" in site.hyps("get", "status"))
         self.assertTrue(nested_labels(), "the earlier version keeps serving")
         (site.home / "third.labels.txt").write_text("".join(f"new{i}\n" for i in range(10)))
-        site.hyps("deploy", "third.onnx")
+        site.hyps("deploy", "third.onnx", "--name", "third")
         eventually(lambda: all(label.startswith("new") for label in nested_labels()))
         self.assertIn("first remove traffic", site.hyps("remove", "second", code=4))
         site.restart("hub")

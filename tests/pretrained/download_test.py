@@ -165,16 +165,18 @@ class Download(unittest.TestCase):
     def test_it_is_deployed_under_its_name_and_voted_on(self):
         site = start(self.site, 2)
         site.service("voter")
-        self.assertNotIn("replaces", self.said("deploy", "hf:me/tiny.v1", "--replicas", "2"))
+        self.said("deploy", "hf:me/tiny.v1", "--replicas", "2")
+        self.assertIn("keeping --replicas 2", self.said("deploy", "hf:me/tiny.v1@main"))
         alone = site.json("run", "hf:me/tiny.v1", "--input", STAR)["top"]
         result, = site.json("infer", "--model", "tiny.v1", STAR)
         self.assertEqual([one["id"] for one in result["top"]], [one["id"] for one in alone])
         self.assertAlmostEqual(result["top"][0]["probability"], alone[0]["probability"], 3)
         self.assertIn("PROBABILITY", site.hyps("infer", "--model", "tiny.v1", STAR))
         folder = save(files_of(VIT), site.home / "tiny.v1")
-        self.assertIn("replaces the model tiny.v1, which came from hf:me/tiny.v1",
-                      self.said("deploy", folder))
-        self.assertNotIn("replaces", self.said("deploy", folder))
+        self.assertIn("came from hf:me/tiny.v1@main. To replace it, add --name tiny.v1",
+                      self.said("deploy", folder, fails=True))
+        self.said("deploy", folder, "--name", "tiny.v1")
+        self.assertIn("keeping --replicas 2", self.said("deploy", folder / "model.safetensors"))
         (site.home / "setup.yaml").write_text("models:\n  mine:\n    file: hf:me/tiny.v1\n")
         self.assertIn("deploy the model mine", self.said("apply", "setup.yaml"))
         self.assertNotIn("the model mine", self.said("apply", "setup.yaml"))

@@ -5,6 +5,7 @@
 #include <malloc.h>
 
 #include <map>
+#include <optional>
 #include <set>
 #include <thread>
 
@@ -20,7 +21,9 @@
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/fp16.hpp"
 #include "services/cli/cluster/known_images.hpp"
+#include "services/cli/cluster/update.hpp"
 #include "services/cli/local/scratch_folder.hpp"
+#include "services/cli/models/model_source.hpp"
 #include "services/cli/models/networks.hpp"
 #include "services/cli/models/smoke_test.hpp"
 
@@ -206,19 +209,65 @@ Result<std::string> check_options(const DeployOptions& options, const Model& mod
   return name;
 }
 
+// Takes the steps that need no cluster. `file` is the model's, after fetching a built-in one.
+Result<Model> load_checked(DeployOptions& options, const std::string& file,
+                           const ScratchFolder& scratch) {
+  HYPS_CHECK(planning::wanted_replication(options.spec));
+  options.files.model = file;
+  options.files.is_fast = options.fast.is_on;
+  HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
+  HYPS_TRY(options.name, check_options(options, model));
+  return model;
+}
+
+// Without a cluster, a mistake in the command is reported before the long wait for one.
+Result<std::unique_ptr<Client>> connect_or_check(const Cli& cli, DeployOptions options,
+                                                 const std::string& file) {
+  if (auto client = connect_client(cli, Milliseconds(1000))) return client;
+  HYPS_CHECK(load_checked(options, file, ScratchFolder("hyps-check")));
+  return connect_client(cli, Milliseconds(4000));
+}
+
+// It is empty if there is nothing to lose. A model that has failed has never served.
+Result<std::optional<Update>> update_for(Client& client, const DeployOptions& options,
+                                         const std::string& file) {
+  const std::optional<Update> none;
+  if (options.resets && !options.name.empty()) return none;
+  HYPS_TRY(const ModelSource source, find_model(file));
+  const std::string& name = options.name.empty() ? source.name : options.name;
+  std::error_code ignored;
+  // Loading reports these mistakes.
+  if (!is_valid_name(name) || !(source.has_safetensors || exists(source.file, ignored)))
+    return none;
+  const auto model = reply::ask<reply::ModelDetails>(client, name);
+  if (!model && model.error().kind == ErrorKind::not_found) return none;
+  if (!model) return model.error();
+  if (model->state == protocol::ModelState::failed && model->replaces.empty()) return none;
+  HYPS_TRY(Deployed deployed, deployed_as(*model));
+  Update update(std::move(deployed), options, file);
+  HYPS_CHECK(update.check_name());
+  HYPS_CHECK(update.keep_options());
+  fmt::print(stderr, "{}", update.notice());
+  return std::optional(std::move(update));
+}
+
 struct Prepared {
+  DeployOptions options;  // They include those that were kept.
   Model model;
   Deployment deployment;
   std::unique_ptr<Client> client;
 };
 
 // Checks all that it can, and changes nothing in the cluster.
-Result<Prepared> prepare(const Cli& cli, DeployOptions options, const ScratchFolder& scratch) {
+Result<Prepared> prepare(const Cli& cli, const DeployOptions& given, const ScratchFolder& scratch) {
+  HYPS_TRY(const ModelFiles files, files_of_model(given.files));
+  HYPS_TRY(auto client, connect_or_check(cli, given, files.model));
+  HYPS_TRY(const auto update, update_for(*client, given, files.model));
+  DeployOptions options = update ? update->options() : given;
+  HYPS_TRY(Model model, load_checked(options, files.model, scratch));
+  if (update) HYPS_CHECK(update->check_complete(model));
   HYPS_TRY(const auto replication, planning::wanted_replication(options.spec));
-  HYPS_TRY(options.files, files_of_model(options.files));
-  options.files.is_fast = options.fast.is_on;
-  HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
-  HYPS_TRY(const std::string name, check_options(options, model));
+  const std::string name = options.name;
   const std::string& precision = options.files.precision;
   const auto wanted_plan = [&](const CutOptions& cut) -> Result<std::string> {
     Model named = model;
@@ -233,7 +282,6 @@ Result<Prepared> prepare(const Cli& cli, DeployOptions options, const ScratchFol
   if (options.cut.given() && !for_cluster) {
     HYPS_TRY(deployment.spec.plan_json, wanted_plan(options.cut));
   }
-  HYPS_TRY(auto client, connect_client(cli, Milliseconds(5000)));
   model.separates_weights = gains_from_separate_weights(model.graph);
   if (for_cluster) {
     CutOptions cut = options.cut;
@@ -243,7 +291,8 @@ Result<Prepared> prepare(const Cli& cli, DeployOptions options, const ScratchFol
   if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
   if (precision == "fp16" && !options.no_test) HYPS_CHECK(check_fp16_on_cluster(*client));
   HYPS_CHECK(add_known(model, options.known, scratch.path(), deployment.more_files));
-  return Prepared{std::move(model), std::move(deployment), std::move(client)};
+  options.files.model = given.files.model;  // The origin has a built-in model's name.
+  return Prepared{std::move(options), std::move(model), std::move(deployment), std::move(client)};
 }
 
 }  // namespace
@@ -274,16 +323,15 @@ Result<Model> check_deployment(const Cli& cli, const DeployOptions& given) {
   return std::move(prepared.model);
 }
 
-Result<int> deploy(const Cli& cli, const DeployOptions& options) {
+Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   const ScratchFolder scratch("hyps-deploy");
-  HYPS_TRY(Prepared prepared, prepare(cli, options, scratch));
-  auto& [model, deployment, client] = prepared;
+  HYPS_TRY(Prepared prepared, prepare(cli, given, scratch));
+  auto& [options, model, deployment, client] = prepared;
   const std::string& name = deployment.name;
   const std::string& precision = options.files.precision;
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) print_notices(model);
   warn_of_missing_labels(model);
-  fmt::print(stderr, "{}", replacement_notice(*client, name, options));
   if (precision == "fp16" && !options.no_test) HYPS_CHECK(compare_fp16_on_cluster(*client, model));
   std::vector<std::string> second_models;
   for (const regions::Crops& crops : options.pipeline.crops()) {

@@ -1,6 +1,7 @@
 // What `hyps deploy` does.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,9 @@ struct DeployOptions {
   int timeout_s = kUntilKnown;
   bool no_wait = false;
   bool no_test = false;
+  // Unless it resets, a deployment keeps the model's options, except those with these keys.
+  bool resets = true;
+  std::set<std::string> named;
 };
 
 // The file may also be a name from `hyps models`.

@@ -1,7 +1,6 @@
 #include "services/cli/cluster/deployed.hpp"
 
 #include "common/base/file.hpp"
-#include "common/base/printable.hpp"
 #include "common/vision/image/kinds.hpp"
 
 namespace hyps::cli {
@@ -63,11 +62,6 @@ SettingTexts without_paths(DeployOptions options) {
   return texts_of(rows);
 }
 
-bool has_file(const reply::ModelDetails& model, const char* prefix) {
-  return std::ranges::any_of(model.files,
-                             [=](auto& file) { return file.name.starts_with(prefix); });
-}
-
 // What release 0.1.0 made of the model's files. Releases up to 0.7.0 stored that too.
 std::string reading_of_0_1_0(Model model) {
   model.reader.probability = answer::Probability::none;
@@ -90,21 +84,20 @@ std::string reading_of_0_1_0(Model model) {
 }
 
 // Compares those files that are on this machine, and that were uploaded unchanged.
-bool has_other_files(const reply::ModelDetails& deployed, const std::string& reading,
-                     const DeployOptions& options) {
+bool has_other_files(const Deployed& deployed, const DeployOptions& options) {
   const auto model = load_model(options.files);
   if (!model) return false;
   const auto lacks = [&](const std::string& digest) {
-    return std::ranges::count(deployed.files, digest, &reply::File::digest) == 0;
+    return std::ranges::count(deployed.model.files, digest, &reply::File::digest) == 0;
   };
   const bool is_converted =
-      model->is_rewritten || model->half_weights || has_file(deployed, "weights.");
+      model->is_rewritten || model->half_weights || deployed.has_file("weights.");
   const bool has_plain_yaml =
       std::filesystem::exists(model->yaml_path) && !options.pipeline.apply_to(*model);
   return (!is_converted && lacks(digest_of_file(options.files.model))) ||
          (std::filesystem::exists(model->labels_path) &&
           lacks(digest_of(model->labels_text).hex())) ||
-         (has_plain_yaml && reading != reading_of_0_1_0(*model));
+         (has_plain_yaml && deployed.origin.former_reading != reading_of_0_1_0(*model));
 }
 
 }  // namespace
@@ -119,9 +112,9 @@ Result<bool> Deployed::matches(DeployOptions wanted, const std::set<std::string>
   const std::filesystem::path file = wanted.files.model;
   const std::string& fingerprint = origin.fingerprint;
   if (fingerprint.empty()) {
-    if (has_other_files(model, origin.former_reading, wanted)) {
+    if (has_other_files(*this, wanted)) {
       const bool has_plan = !options.spec.plan_json.empty();
-      if ((!has_plan || wanted.cut.given()) && (!has_file(model, "known") || !wanted.known.empty()))
+      if ((!has_plan || wanted.cut.given()) && (!has_file("known") || !wanted.known.empty()))
         return false;
       return invalid(
           "its files have changed, but this would drop its cuts or known images; add those "
@@ -141,6 +134,34 @@ Result<bool> Deployed::matches(DeployOptions wanted, const std::set<std::string>
     if (fingerprint_of(wanted, digest_of_file) != fingerprint) return false;  // As in 0.5.0.
   }
   return given_settings(wanted) == given_settings(options);
+}
+
+bool Deployed::has_fingerprint_of(const DeployOptions& wanted) const {
+  return !origin.fingerprint.empty() && std::filesystem::exists(wanted.files.model) &&
+         fingerprint_of(wanted, digest_of_file_or_folder) == origin.fingerprint;
+}
+
+bool Deployed::has_network(const std::filesystem::path& file) const {
+  const auto has = [&](const std::string& name, const std::filesystem::path& path) {
+    const auto found = std::ranges::find(model.files, name, &reply::File::name);
+    return found != model.files.end() && found->digest == digest_of_file(path);
+  };
+  if (!has("model.onnx", file)) return false;
+  const auto weights = onnx::external_files(file);
+  return weights && std::ranges::all_of(*weights, [&](const std::string& name) {
+           return has(name, file.parent_path() / name);
+         });
+}
+
+bool Deployed::has_file(const char* prefix) const {
+  return std::ranges::any_of(model.files,
+                             [=](auto& file) { return file.name.starts_with(prefix); });
+}
+
+bool Deployed::reads_like(const Model& other) const {
+  const std::string& reading = options.spec.reading;
+  return reading.empty() || reading == spec_of(other).reading ||
+         (origin.fingerprint.empty() ? origin.former_reading : reading) == reading_of_0_1_0(other);
 }
 
 Result<Deployed> deployed_as(const reply::ModelDetails& model) {
@@ -164,17 +185,6 @@ Result<std::map<std::string, Deployed>> deployed_models(Client& client) {
     HYPS_TRY(deployed[model.name], deployed_as(model));
   }
   return deployed;
-}
-
-std::string replacement_notice(Client& client, const std::string& name,
-                               const DeployOptions& options) {
-  const auto model = reply::ask<reply::ModelDetails>(client, name);
-  const auto deployed = model ? deployed_as(*model) : model.error();
-  if (!deployed || deployed->origin.fingerprint.empty()) return {};
-  const std::string& before = deployed->options.files.model;
-  if (Texts{before} == given_settings(options)["file"]) return {};
-  return "this replaces the model " + name + ", which came from " + printable(before) +
-         "; to keep both, give one of them another --name\n";
 }
 
 std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec) {

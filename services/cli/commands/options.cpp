@@ -27,13 +27,15 @@ std::string problem_in(const Status& status) { return status ? "" : status.error
 
 }  // namespace
 
-void add_options(const Arguments& verb, const SettingTable& table, const std::string& heading) {
+void add_options(const Arguments& verb, const SettingTable& table, const std::string& heading,
+                 std::set<std::string>* named) {
   for (const Setting& row : table) {
     if (row.holds<bool>()) {
       verb.flag(row.option, std::get<bool*>(row.place), row.help);
       continue;
     }
-    const Option option = verb.option(word_for(row), [row](const std::string& text) {
+    const Option option = verb.option(word_for(row), [row, named](const std::string& text) {
+      if (named != nullptr) named->insert(row.key);
       const Status status = row.set(text);
       if (!status && !row.choices.empty()) return unknown_choice_text(text, row.choices);
       return problem_in(status ? row.check_range() : status);
