@@ -9,17 +9,10 @@
 #include "common/base/json_text.hpp"
 #include "common/vision/drawing/drawing.hpp"
 #include "common/vision/image/shrink.hpp"
+#include "common/vision/webhook/header_text.hpp"
 
 namespace hyps::webhook {
 namespace {
-
-// Other text is encoded as in RFC 2047.
-std::string header_text(const std::string& text) {
-  if (std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; })) return text;
-  std::string encoded = "=?UTF-8?Q?";
-  for (const char c : text) encoded += fmt::format("={:02X}", static_cast<unsigned char>(c));
-  return encoded + "?=";
-}
 
 Post form_of(const char* text_field, const std::string& text, const char* file_field,
              const Blob& jpeg, std::string url) {
