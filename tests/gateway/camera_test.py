@@ -69,7 +69,7 @@ class Cameras(unittest.TestCase):
                          [("Person", ["left"])])
         self.assertRegex(self.site.hyps("camera", "list"), "door +Haustür +det +gateway +online")
         self.assertIn("no label 'persno'", self.add("a 'clip'.mp4", "--threshold", " PERSON =0.8",
-                                                    "--threshold", "persno=0.5"))
+                                                    "--threshold", "persno=0.5", "--reset"))
         self.assertEqual([one["label"] for one in self.results.until()["detections"]], ["sofa"])
         self.site.hyps("camera", "remove", "door")
         eventually(lambda: not self.decoders())

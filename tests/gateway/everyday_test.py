@@ -72,11 +72,31 @@ class Everyday(unittest.TestCase):
             self.assertIn(reason, site.hyps("camera", "set", "door", *words, code=code))
         self.assertIn("dropped zones.top;", self.notice("camera", "edit", "door", "--zone", ZONE))
         self.assertIn("dropped fps, thresholds.person, zones.steps;",
-                      self.notice("camera", "add", "door", self.url))
+                      self.notice("camera", "add", "door", self.url, "--reset"))
 
         eventually(lambda: self.query("pictures"))
         site.hyps("camera", "remove", "door")
         self.assertEqual((self.query("pictures"), self.query("cameras")), ([], []))
+
+    def test_add_keeps_what_it_does_not_name(self):
+        site = self.site
+        site.hyps("camera", "add", "door", "rtsp://127.0.0.1:1/", "--no-wait", "--zone", ZONE,
+                  "--line", "gate=0.5,0,0.5,1", "--mask", "bush=0,0,0.2,0,0.2,0.4", "--fps", "2",
+                  "--webhook", "http://127.0.0.1:1/", "--mute", "on", "--motion", "off")
+        before = self.camera()
+        self.assertIn("changed: address, min_stay.steps;",
+                      self.notice("camera", "add", "door", self.url, "--min-stay", "steps=3"))
+        after = self.camera()
+        for key in "zones", "lines", "masks", "fps", "webhook", "mute", "motion":
+            self.assertEqual(after[key], before[key])
+
+    def test_only_a_secret_is_read_from_standard_input(self):
+        self.site.hyps("camera", "add", "door", "rtsp://127.0.0.1:1/", "--no-wait")
+        subprocess.run([BIN / "hyps", "camera", "set", "door", "--display-name=-", "--address=-"],
+                       env=self.site.environment, input=self.url + "\n", text=True, check=True,
+                       capture_output=True, timeout=60)
+        camera = self.camera()
+        self.assertEqual((camera["display_name"], camera["state"]), ("-", "online"))
 
     def test_a_camera_that_is_off_is_not_read(self):
         site, reads = self.site, []

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/api/admin/records.hpp"
+#include "common/api/settings/renaming.hpp"
 
 namespace hyps {
 
@@ -17,14 +18,24 @@ struct CameraAdmin {
     bool is_changed = true;
   };
   [[nodiscard]] Result<Camera> find(const std::string& name) const;
-  // Replaces a camera of that name.
-  [[nodiscard]] Result<Report> add(const std::string& name, const SettingTexts& texts) const;
+  // A camera of that name keeps the settings that `texts` lacks, unless `resets` is set.
+  [[nodiscard]] Result<Report> add(const std::string& name, const SettingTexts& texts,
+                                   bool resets = false) const;
   [[nodiscard]] Result<Report> set(const std::string& name, const SettingTexts& texts) const;
-  // Replaces all zones, lines and masks.
-  [[nodiscard]] Result<Report> edit(const std::string& name, const SettingTexts& texts) const;
-  [[nodiscard]] Result<Report> remove(const std::string& name) const;
+
+  // What an editor knows about its change.
+  struct Draft {
+    std::string revision;  // The change is refused if the camera has another one.
+    Renames renames;
+  };
+  // Replaces all zones, lines and masks. Without a draft, their points show which were renamed.
+  [[nodiscard]] Result<Report> edit(const std::string& name, const SettingTexts& texts,
+                                    const std::optional<Draft>& draft = {}) const;
+  // `forgets` also deletes its visits and counts.
+  [[nodiscard]] Result<Report> remove(const std::string& name, bool forgets = false) const;
   // Deletes one visit, or all if `visit` is empty. The camera may have been removed.
   [[nodiscard]] Result<Report> forget(const std::string& name, const std::string& visit) const;
+  [[nodiscard]] Result<Report> forget_with_counts(const std::string& name) const;
 
   // Pins a source that exists on one machine only.
   Status choose_gateway(Camera& camera) const;

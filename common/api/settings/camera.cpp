@@ -5,6 +5,7 @@
 #include "common/base/ids.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
+#include "common/vision/tracking/turning.hpp"
 #include "common/vision/video/address.hpp"
 
 namespace hyps {
@@ -109,7 +110,8 @@ SettingTable settings_of(Camera& c) {
           .as_option("--on").cleared_by("any"),
       Setting("fps", &c.fps, "Maximum frames per second", kDashboard | kRequired)
           .between(0.01, 60),
-      Setting("rotate", &c.rotation, "Clockwise rotation: 0, 90, 180 or 270", kRequired)
+      Setting("rotate", &c.rotation, "Clockwise rotation: 0, 90, 180 or 270. Existing zones, lines "
+              "and masks turn with the image", kRequired)
           .stored_as("rotation"),
       Setting("size", &c.max_side, "Scale frames down to at most this many pixels per side. auto "
               "is 1280, or up to 4096 for a model with --windows or --then", kRequired)
@@ -179,6 +181,9 @@ Status change(Camera& camera, const SettingTexts& texts) {
       const bool is_clear = status.error().message.starts_with("--") || row.is(Setting::kSecret);
       return is_clear ? status : status.error().about(row.option);
     }
+    // The rows of the shapes follow, so the points that `texts` names refer to the turned image.
+    if (row.key == "rotate")
+      tracking::turn(camera, tracking::quarters_between(before.rotation, camera.rotation));
   }
   tracking::forget_removed_shapes(before, camera);
   return tracking::check(camera);

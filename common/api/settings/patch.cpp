@@ -1,6 +1,6 @@
 #include "common/api/settings/patch.hpp"
 
-#include "common/api/settings/camera.hpp"
+#include "common/api/settings/renaming.hpp"
 
 namespace hyps {
 
@@ -38,6 +38,7 @@ Result<std::string> Patch::applied_to(const std::string& record) const try {
     json.emplace("webhook_picture", "none");
   json.merge_patch(changes);
   json.erase(kCondition);
+  json.erase(kRenamedLines);
   if (!key.starts_with(kCameraRecords)) return dump(json);
   // Two valid changes may not fit together.
   const auto camera = json.get<Camera>();

@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "common/vision/tracking/turning.hpp"
+
 namespace hyps::tracking {
 namespace {
 
@@ -31,13 +33,6 @@ Box estimate_of(const Track& track, Point image) {
 double distance_of(Point foot, const Line& line, Point image) {
   return signed_distance({in_pixels(line[0], image), in_pixels(line[1], image)},
                          in_pixels(foot, image));
-}
-
-const char* direction_of(const Line& line, bool ends_on_the_right) {
-  const double across = line[1].x - line[0].x;
-  const double down = line[1].y - line[0].y;
-  if (std::abs(down) > std::abs(across)) return (down > 0) == ends_on_the_right ? "left" : "right";
-  return (across > 0) == ends_on_the_right ? "down" : "up";
 }
 
 // A long path loses every second point.

@@ -19,6 +19,9 @@ struct CameraOptions {
   std::string name;
   SettingTexts texts;
   bool no_wait = false;
+  bool resets = false;
+  bool forgets = false;
+  bool with_counts = false;
   std::size_t visit = 0;
 };
 
@@ -98,21 +101,31 @@ Result<int> await_first_result(const Cli& cli, const CameraAdmin& admin, const s
   }
 }
 
-Result<int> add_or_set(const Cli& cli, CameraOptions options, bool is_new) {
-  Camera camera = new_camera(options.name);
+// Finds the errors that need no cluster. It skips what may refer to the shapes of an existing
+// camera.
+Status check_alone(const std::string& name, SettingTexts texts) {
+  Camera camera = new_camera(name);
   for (const Setting& row : settings_of(camera)) {
-    if (!options.texts.contains(row.key) || (is_new && !row.is(Setting::kSecret))) continue;
+    if (row.holds<tracking::ShapeTexts>() || row.key == "webhook_zones") texts.erase(row.key);
+    if (row.is_collection() && texts.contains(row.key))
+      std::erase_if(texts[row.key], [](const std::string& text) { return text.ends_with('='); });
+  }
+  HYPS_CHECK(fill(camera, texts));
+  return check(camera);
+}
+
+Result<int> add_or_set(const Cli& cli, CameraOptions options, bool is_new) {
+  Camera camera;
+  for (const Setting& row : settings_of(camera)) {
+    if (!options.texts.contains(row.key) || !row.is(Setting::kSecret)) continue;
     for (std::string& text : options.texts[row.key]) {
       if (text == "-") std::getline(std::cin, text);
     }
   }
-  if (is_new) {  // These errors need no cluster.
-    HYPS_CHECK(fill(camera, options.texts));
-    HYPS_CHECK(check(camera));
-  }
+  if (is_new) HYPS_CHECK(check_alone(options.name, options.texts));
   HYPS_TRY(const auto client, watch_cameras(cli));
   const CameraAdmin admin = camera_admin(cli, *client);
-  HYPS_TRY(const auto report, is_new ? admin.add(options.name, options.texts)
+  HYPS_TRY(const auto report, is_new ? admin.add(options.name, options.texts, options.resets)
                                      : admin.set(options.name, options.texts));
   fmt::print(stderr, "{}\n{}", report.summary, report.notes);
   return options.no_wait || !report.is_changed ? kOk : await_first_result(cli, admin, options.name);
@@ -121,18 +134,20 @@ Result<int> add_or_set(const Cli& cli, CameraOptions options, bool is_new) {
 Result<int> edit_or_remove(const Cli& cli, const CameraOptions& options, bool removes) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   const CameraAdmin admin = camera_admin(cli, *client);
-  HYPS_TRY(const auto report,
-           removes ? admin.remove(options.name) : admin.edit(options.name, options.texts));
+  HYPS_TRY(const auto report, removes ? admin.remove(options.name, options.forgets)
+                                      : admin.edit(options.name, options.texts));
   fmt::print(stderr, "{}", report.notes);
   fmt::print("{}\n", report.summary);
   return kOk;
 }
 
 Result<int> forget_visits(const Cli& cli, const CameraOptions& options) {
+  if (options.with_counts && options.visit != 0) return invalid("use either --visit or --counts");
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto report,
-           camera_admin(cli, *client)
-               .forget(options.name, options.visit == 0 ? "" : std::to_string(options.visit)));
+  const CameraAdmin admin = camera_admin(cli, *client);
+  const std::string visit = options.visit == 0 ? "" : std::to_string(options.visit);
+  HYPS_TRY(const auto report, options.with_counts ? admin.forget_with_counts(options.name)
+                                                  : admin.forget(options.name, visit));
   fmt::print("{}\n", report.summary);
   return kOk;
 }
@@ -188,10 +203,13 @@ void add_camera(Cli& cli) {
   };
   for (const bool is_new : {true, false}) {
     const Arguments one = add_verb(is_new ? "add" : "set",
-                                   is_new ? "Add or replace a camera, and wait for its first result"
+                                   is_new ? "Add or change a camera, and wait for its first result"
                                           : "Change only the named settings of a camera",
                                    add_or_set, is_new);
     add_camera_options(one, options->texts, is_new);
+    if (is_new)
+      one.flag("--reset", &options->resets,
+               "Start from the defaults, not from the settings of an existing camera");
     one.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the camera");
   }
   const Arguments editing = add_verb(
@@ -200,10 +218,13 @@ void add_camera(Cli& cli) {
   add_camera_options(editing, options->texts, true, {"zones", "lines", "masks"});
   cli.when_given(verb.verb("list", "Show the cameras and their problems"),
                  [&cli] { return list_cameras(cli); });
-  add_verb("remove", "Remove a camera", edit_or_remove, true);
+  add_verb("remove", "Remove a camera", edit_or_remove, true)
+      .flag("--forget", &options->forgets, "Also delete its visits, their pictures and its counts");
   add_verb("test", "Send a test message from this machine to a camera's webhook", test_webhook);
-  add_verb("forget", "Delete a camera's visits and their pictures, and keep its counts",
-           forget_visits)
+  const Arguments forgetting =
+      add_verb("forget", "Delete a camera's visits and their pictures", forget_visits);
+  forgetting.flag("--counts", &options->with_counts, "Also delete its counts");
+  forgetting
       .option("--visit", &options->visit,
               "Only this visit: its number on the dashboard, or the sequence of one of its events")
       .between(std::size_t{1}, std::size_t{1} << 53U);

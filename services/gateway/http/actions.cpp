@@ -82,6 +82,14 @@ SettingTexts settings_in(const Json& fields) {
   return texts;
 }
 
+std::optional<CameraAdmin::Draft> draft_in(const Json& fields) {
+  if (!fields.contains("revision")) return std::nullopt;
+  const auto renamed = [&](const char* key) { return fields.value(key, NewNames()); };
+  return CameraAdmin::Draft{
+      fields.at("revision").get<std::string>(),
+      {renamed("renamed-zones"), renamed("renamed-lines"), renamed("renamed-masks")}};
+}
+
 Result<std::string> run_action(const std::string& action, const http::Request& request,
                                const Operator& user) {
   const auto body = request.read_body([](std::size_t bytes) { return bytes <= kMaxFieldsBytes; });
@@ -96,10 +104,13 @@ Result<std::string> run_action(const std::string& action, const http::Request& r
   const std::map<std::string, CameraChange> changes{
       {"add-camera", [&](const CameraAdmin& admin) { return admin.add(name(), texts); }},
       {"set-camera", [&](const CameraAdmin& admin) { return admin.set(name(), texts); }},
-      {"edit-camera", [&](const CameraAdmin& admin) { return admin.edit(name(), texts); }},
+      {"edit-camera",
+       [&](const CameraAdmin& admin) { return admin.edit(name(), texts, draft_in(fields)); }},
       {"forget-visits",
        [&](const CameraAdmin& admin) { return admin.forget(name(), fields.at("visit")); }},
-      {"remove-camera", [&](const CameraAdmin& admin) { return admin.remove(name()); }}};
+      {"remove-camera", [&](const CameraAdmin& admin) {
+         return admin.remove(name(), fields.value("forget", false));
+       }}};
   if (changes.contains(action)) return change_camera(user.broker, changes.at(action));
   return Error{ErrorKind::not_found, "there is no action '" + action + "'"};
 }
@@ -201,6 +212,9 @@ Result<std::string> Actions::deploy(const http::Request& request,
     if (!is_valid_name(kind)) return invalid("preprocess must name a kind, such as imagenet");
     arguments.push_back("--preprocess=" + kind);
   }
+  // Otherwise, `hyps deploy` derives the name from the file's.
+  if (const std::string name = upload.value("name", ""); is_valid_name(name))
+    arguments.push_back("--name=" + name);
   arguments.insert(arguments.end(), {"--", model});
   HYPS_TRY(const std::size_t total, check_upload(files, options_.max_model_bytes));
   if (request.header("content-length") != std::to_string(total)) {

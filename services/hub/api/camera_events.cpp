@@ -33,6 +33,11 @@ store::Batch scenes_in(const protocol::PutEvents& put, const std::set<std::strin
   return batch;
 }
 
+CrossingCounts::Crossing crossing_in(const nlohmann::json& event) {
+  return {text_in(event, "camera"), text_in(event, "line"), text_in(event, "label"),
+          text_in(event, "direction")};
+}
+
 // The labels file of each camera's model. It has no name if the model's classes are only numbered.
 std::vector<protocol::FileRef> label_files(const State& s, const ClientRecords& records) {
   std::vector<protocol::FileRef> files;
@@ -87,9 +92,24 @@ void CameraEvents::tick() {
   erase_if([&](const auto& entry) { return entry.captured_unix_ms < oldest; }, [](const auto&) {});
 }
 
-// The events are the log of the counts, so those are written in the same batch.
+std::uint64_t CameraEvents::counted_through() const {
+  return std::max(counted_sequence_, counts_.stored_through());
+}
+
+// The events are the log of the counts, so a batch that changes events also writes those.
+void CameraEvents::persist_with_counts(store::Batch batch, Io::OnStatus then) {
+  const std::uint64_t counted = counted_through();
+  store::Batch counts = counts_.begin_early_write(counted);
+  std::ranges::move(counts.puts, std::back_inserter(batch.puts));
+  std::ranges::move(counts.deletes, std::back_inserter(batch.deletes));
+  io_.persist(std::move(batch), [this, counted, then = std::move(then)](const Status& status) {
+    counts_.end_write(counted, status.ok());
+    then(status);
+  });
+}
+
 void CameraEvents::erase_if(const std::function<bool(const EventIndex::Entry&)>& matches,
-                            const Replier& reply) {
+                            const Replier& reply, bool have_counts_changed) {
   std::set<std::uint64_t> sequences;
   std::set<std::uint64_t> visits;
   for (const EventIndex::Entry& entry : index_.entries()) {
@@ -98,15 +118,13 @@ void CameraEvents::erase_if(const std::function<bool(const EventIndex::Entry&)>&
     if (!entry.is_outage) visits.insert(entry.visit);
   }
   const std::string text = dump({{"deleted", visits.size()}});
-  if (sequences.empty()) return reply(text);
+  if (sequences.empty() && !have_counts_changed) return reply(text);
   erasing_.insert(sequences.begin(), sequences.end());
-  const std::uint64_t counted = std::max(counted_sequence_, counts_.stored_through());
-  store::Batch batch = counts_.begin_early_write(counted);
+  store::Batch batch;
   for (const std::uint64_t sequence : sequences)
     batch.deletes.insert(batch.deletes.end(),
                          {camera_event_key(sequence), event_picture_key(sequence)});
-  io_.persist(std::move(batch), [this, sequences, counted, text, reply](const Status& status) {
-    counts_.end_write(counted, status.ok());
+  persist_with_counts(std::move(batch), [this, sequences, text, reply](const Status& status) {
     for (const std::uint64_t sequence : sequences) erasing_.erase(sequence);
     if (!status) return reply(status.error());
     index_.erase(sequences);
@@ -114,16 +132,49 @@ void CameraEvents::erase_if(const std::function<bool(const EventIndex::Entry&)>&
   });
 }
 
-void CameraEvents::delete_visits(const Peer& peer, const protocol::Query& query) {
+void CameraEvents::delete_visits(const Peer& peer, const protocol::Query& query,
+                                 const std::set<std::string>& defined) {
   parse_restored();
-  std::uint64_t visit = 0;
-  for (const EventIndex::Entry& entry : index_.entries()) {
-    if (fmt::format("{}/{}", entry.camera, entry.sequence) == query.name) visit = entry.visit;
+  const auto reply = [this, peer, request = query.request](const Result<std::string>& text) {
+    text ? io_.confirm(peer, request, *text) : io_.refuse(peer, request, text.error());
+  };
+  const std::string camera = query.name.substr(0, query.name.find('/'));
+  const bool with_counts = query.name == camera + "/counts";
+  if (query.name != camera && !with_counts) {
+    std::uint64_t visit = 0;
+    for (const EventIndex::Entry& entry : index_.entries()) {
+      if (fmt::format("{}/{}", entry.camera, entry.sequence) == query.name) visit = entry.visit;
+    }
+    return erase_if([&](const auto& entry) { return entry.visit == visit; }, reply);
   }
-  erase_if([&](const auto& entry) { return entry.camera == query.name || entry.visit == visit; },
-           [this, peer, request = query.request](const Result<std::string>& reply) {
-             reply ? io_.confirm(peer, request, *reply) : io_.refuse(peer, request, reply.error());
-           });
+  const auto without_camera = [&](CrossingCounts::Crossing crossing) {
+    return crossing.camera == camera ? std::nullopt : std::optional(std::move(crossing));
+  };
+  const bool had_counts = with_counts && counts_.rewrite(counted_through(), without_camera);
+  if (!defined.contains(camera)) {
+    forgotten_.insert(camera);
+    if (with_counts && !had_counts && !index_.has_camera(camera)) {
+      return reply(Error{ErrorKind::not_found, "no camera is called '" + printable(camera) + "'"});
+    }
+  }
+  erase_if([&](const auto& entry) { return entry.camera == camera; }, reply, had_counts);
+}
+
+void CameraEvents::rename_crossings(
+    const std::function<CrossingCounts::Crossing(CrossingCounts::Crossing)>& renamed) {
+  parse_restored();
+  if (!counts_.rewrite(counted_through(), renamed)) return;
+  store::Batch batch;
+  for (const EventIndex::Entry& entry : index_.entries()) {
+    if (entry.kind != CameraEvent::Kind::cross || erasing_.contains(entry.sequence)) continue;
+    nlohmann::json event = parse_json(entry.record);
+    const CrossingCounts::Crossing crossing = renamed(crossing_in(event));
+    if (crossing == crossing_in(event)) continue;
+    event.update({{"line", crossing.line}, {"direction", crossing.direction}});
+    index_.replace_record(entry.sequence, dump(event));
+    batch.puts.emplace_back(camera_event_key(entry.sequence), Blob::of(entry.record));
+  }
+  persist_with_counts(std::move(batch), [](const Status&) {});
 }
 
 // If a deletion is lost, here or after a put, the next start repeats it.
@@ -152,10 +203,7 @@ void CameraEvents::parse_restored(std::size_t count) const {
 
 void CameraEvents::add(EventIndex::Entry entry) const {
   if (entry.kind == CameraEvent::Kind::cross && entry.sequence > counts_.stored_through()) {
-    const nlohmann::json json = parse_json(entry.record);
-    const auto text = [&](const char* key) { return text_in(json, key); };
-    counts_.add(entry.sequence, {entry.camera, text("line"), text("label"), text("direction")},
-                entry.captured_unix_ms);
+    counts_.add(entry.sequence, crossing_in(parse_json(entry.record)), entry.captured_unix_ms);
   }
   counted_sequence_ = entry.sequence;
   index_.add(std::move(entry));
@@ -177,6 +225,7 @@ std::string CameraEvents::counts(const Question& question) const {
 void CameraEvents::put(const Peer& peer, const protocol::PutEvents& put,
                        const std::set<std::string>& defined) {
   parse_restored();
+  std::erase_if(forgotten_, [&](const std::string& camera) { return defined.contains(camera); });
   store::Batch batch = scenes_in(put, defined);
   std::vector<EventIndex::Entry> added;
   std::set<std::string> added_ids;
@@ -194,6 +243,7 @@ void CameraEvents::put(const Peer& peer, const protocol::PutEvents& put,
       return io_.refuse(peer, put.request,
                         invalid("a camera event is malformed; check the gateway's version"));
     }
+    if (forgotten_.contains(entry->camera)) continue;
     if (index_.contains(entry->id) || !added_ids.insert(entry->id).second) continue;
     batch.puts.emplace_back(camera_event_key(entry->sequence), Blob::of(entry->record));
     if (keeps_picture) batch.puts.emplace_back(event_picture_key(entry->sequence), jpeg);
@@ -218,6 +268,7 @@ void CameraEvents::put(const Peer& peer, const protocol::PutEvents& put,
 
 void CameraEvents::forget_scene(const std::string& camera) {
   io_.erase({kScenes + camera});
+  forgotten_.erase(camera);
   parse_restored();
   settle([&](const auto& entry) { return entry.camera == camera; });
   index_.take_lost(camera);

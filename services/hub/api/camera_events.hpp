@@ -29,8 +29,13 @@ class CameraEvents {
   // Replies to the query `notifications` with the camera's oldest pending event. The name is
   // CAMERA, or CAMERA/ID with the event that the gateway has finished.
   std::string next_notification(const std::string& name);
-  // The query's name is CAMERA, or CAMERA/VISIT with the sequence of any of the visit's events.
-  void delete_visits(const Peer& peer, const protocol::Query& query);
+  // The query's name is CAMERA, CAMERA/VISIT with the sequence of any of the visit's events, or
+  // CAMERA/counts for all its visits and its counts.
+  void delete_visits(const Peer& peer, const protocol::Query& query,
+                     const std::set<std::string>& defined);
+  // Changes the line or the direction of crossings, in the counts and in the stored events.
+  void rename_crossings(
+      const std::function<CrossingCounts::Crossing(CrossingCounts::Crossing)>& renamed);
 
   // The queries `events` or `visits`, `counts`, `event_picture` and `scene`. The first fails for a
   // camera or label that neither the stored events nor the cameras in `records` have.
@@ -44,12 +49,17 @@ class CameraEvents {
   void add(EventIndex::Entry entry) const;
   void store_counts() const;
   void settle(const std::function<bool(const EventIndex::Entry&)>& matches);
-  void erase_if(const std::function<bool(const EventIndex::Entry&)>& matches, const Replier& reply);
+  void erase_if(const std::function<bool(const EventIndex::Entry&)>& matches, const Replier& reply,
+                bool have_counts_changed = false);
+  [[nodiscard]] std::uint64_t counted_through() const;
+  void persist_with_counts(store::Batch batch, Io::OnStatus then);
 
   const State& s_;
   Io& io_;
   Milliseconds next_expiry_{0};
   std::set<std::uint64_t> erasing_;  // The sequences whose deletion is being written.
+  // Removed cameras whose visits were deleted. Their gateways may still send some last events.
+  std::set<std::string> forgotten_;
   // Queries complete the restoration, so these are mutable.
   mutable std::map<std::string, std::string> unparsed_;
   mutable std::set<std::string> unclaimed_pictures_;  // The keys that no parsed record has named.

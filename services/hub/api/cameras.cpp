@@ -2,6 +2,7 @@
 
 #include "common/api/settings/camera.hpp"
 #include "common/base/text.hpp"
+#include "common/vision/tracking/turning.hpp"
 #include "common/vision/video/address.hpp"
 
 namespace hyps::hub {
@@ -24,7 +25,71 @@ std::optional<std::string> camera_of_switch(const Api& api, const std::string& t
   return std::nullopt;
 }
 
+std::optional<Camera> parsed_camera(const std::string& record) try {
+  return parse_json(record).get<Camera>();
+} catch (const Json::exception&) {
+  return std::nullopt;
+}
+
+bool keeps_view(const std::optional<Camera>& before, const std::optional<Camera>& after) {
+  if (!after || !after->is_enabled) return false;
+  // A source that becomes a camera may not publish its next still for hours.
+  if (!before) return after->url == video::kMqttAddress;
+  return before->is_enabled && before->url == after->url && before->rotation == after->rotation;
+}
+
+// A failed job that a client has published keeps its image, so that it can be replayed.
+void drop_pictures_if(FinishedJobs& finished, JobStore& store,
+                      const std::function<bool(const JobSummary&)>& matches) {
+  for (const JobState outcome : {JobState::done, JobState::failed}) {
+    const auto& kept = finished.kept(outcome).with_feature_maps;
+    for (auto at = kept.begin(); at != kept.end();) {
+      const JobSummary& job = finished.at((at++)->second).summary;
+      if ((outcome == JobState::failed && job.is_discoverable) || !matches(job)) continue;
+      finished.drop_feature_maps(job.id);
+      store.delete_tensors(job);
+    }
+  }
+}
+
+void move_crossings(CameraEvents& events, const Camera& before, const Camera& after,
+                    const std::map<std::string, std::string>& renamed_lines) {
+  const int quarters = tracking::quarters_between(before.rotation, after.rotation);
+  if (quarters == 0 && renamed_lines.empty()) return;
+  events.rename_crossings([&](CrossingCounts::Crossing crossing) {
+    if (crossing.camera != before.name || !before.lines.contains(crossing.line)) return crossing;
+    if (quarters != 0)
+      crossing.direction =
+          tracking::turned_direction(before.lines.at(crossing.line), crossing.direction, quarters);
+    if (renamed_lines.contains(crossing.line)) crossing.line = renamed_lines.at(crossing.line);
+    return crossing;
+  });
+}
+
 }  // namespace
+
+void follow_camera_changes(Api& api, FinishedJobs& finished, JobStore& store) {
+  for (const ClientRecords::CameraChange& change : api.records.take_camera_changes()) {
+    const auto before = parsed_camera(change.before);
+    const auto after = parsed_camera(change.after);
+    if (before && after) move_crossings(api.events, *before, *after, change.renamed_lines);
+    if (keeps_view(before, after)) continue;
+    drop_pictures_if(finished, store,
+                     [&](const JobSummary& job) { return job.source == change.camera; });
+  }
+}
+
+void drop_late_frames(const ClientRecords& records, FinishedJobs& finished, JobStore& store) {
+  std::map<std::string, bool> is_read;
+  drop_pictures_if(finished, store, [&](const JobSummary& job) {
+    if (job.is_discoverable || job.source.empty()) return false;
+    if (!is_read.contains(job.source)) {
+      const nlohmann::json camera = definition_of(records, job.source);
+      is_read[job.source] = !camera.empty() && !camera.contains("enabled");
+    }
+    return !is_read.at(job.source);
+  });
+}
 
 void on_camera_switch(Api& api, const std::string& topic, const Blob& payload) {
   if (!topic.ends_with("/switch") || payload.empty()) return;
@@ -61,8 +126,10 @@ std::string cameras_text(const Api& api) {
 }
 
 bool is_without_camera(const ClientRecords& records, const JobSummary& job) {
-  return !job.is_discoverable && !job.source.empty() &&
-         definition_of(records, job.source).value("model", nlohmann::json()) != job.model.text;
+  if (job.source.empty()) return false;
+  const nlohmann::json camera = definition_of(records, job.source);
+  return text_in(camera, "model") == job.model.text ? camera.contains("enabled")
+                                                    : !job.is_discoverable;
 }
 
 bool has_masks(const ClientRecords& records, const std::string& camera) {

@@ -1,7 +1,7 @@
 #include "services/hub/api/client_records.hpp"
 
-#include "common/api/settings/camera.hpp"
 #include "common/api/settings/patch.hpp"
+#include "common/api/settings/renaming.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -15,6 +15,15 @@ store::Batch batch_for_record(const std::string& key, const std::string& value) 
     batch.puts.emplace_back(kClientRecords + key, Blob::of(value));
   }
   return batch;
+}
+
+NewNames renamed_lines_in(const Patch& patch) {
+  NewNames names;
+  const Json renamed = patch.changes.value(kRenamedLines, Json());
+  for (const auto& item : renamed.items()) {
+    if (item.value().is_string()) names[item.key()] = item.value().get<std::string>();
+  }
+  return names;
 }
 
 }  // namespace
@@ -67,10 +76,11 @@ void ClientRecords::put(const Peer& peer, const protocol::PutRecord& put) {
   const auto patch = Patch::parse(put.value);
   const auto text = patch ? patch->applied_to(latest(patch->key)) : patch.error();
   if (!text) return io_.refuse(peer, put.request, text.error());
-  replace(peer, {put.request, patch->key, *text}, patch->turns_off());
+  replace(peer, {put.request, patch->key, *text}, patch->turns_off(), renamed_lines_in(*patch));
 }
 
-void ClientRecords::replace(const Peer& peer, const protocol::PutRecord& put, bool is_urgent) {
+void ClientRecords::replace(const Peer& peer, const protocol::PutRecord& put, bool is_urgent,
+                            NewNames renamed_lines) {
   if (put.key.empty() || put.key.size() > 128 || put.value.size() > 8192) {
     return io_.refuse(
         peer, put.request,
@@ -83,10 +93,11 @@ void ClientRecords::replace(const Peer& peer, const protocol::PutRecord& put, bo
   }
   // A full disk must neither lock the operator out, nor keep anybody else in.
   is_urgent |= put.key.starts_with("session/") || (put.value.empty() && is_credential(put.key));
-  write(put.key, put.value, is_urgent, [this, peer, request = put.request](const Status& status) {
+  const auto answer = [this, peer, request = put.request](const Status& status) {
     if (!status) return io_.refuse(peer, request, status.error());
     io_.confirm(peer, request, "{}");
-  });
+  };
+  write(put.key, put.value, is_urgent, answer, std::move(renamed_lines));
 }
 
 std::string ClientRecords::latest(const std::string& key) const {
@@ -111,22 +122,25 @@ void ClientRecords::store_later(const std::string& key) {
 }
 
 void ClientRecords::write(const std::string& key, const std::string& value, bool is_urgent,
-                          Io::OnStatus then) {
+                          Io::OnStatus then, NewNames renamed_lines) {
   pending_.emplace(key, value);
-  io_.persist(batch_for_record(key, value), [this, key, value, is_urgent,
-                                             then = std::move(then)](const Status& status) {
-    pending_.erase(pending_.lower_bound(key));
-    if (status || is_urgent) {
-      records_[key] = value;
-      if (value.empty()) records_.erase(key);
-      update_digest();
-      notify_watchers();
-    }
-    if (status || !is_urgent) return then(status);
-    store_later(key);
-    then(status.error().about(
-        "this is in effect, but is lost if the hub restarts before it can write again"));
-  });
+  io_.persist(
+      batch_for_record(key, value), [this, key, value, is_urgent, then = std::move(then),
+                                     renamed = std::move(renamed_lines)](const Status& status) {
+        pending_.erase(pending_.lower_bound(key));
+        if (status || is_urgent) {
+          if (const auto camera = camera_in(key))
+            camera_changes_.push_back({*camera, records_[key], value, renamed});
+          records_[key] = value;
+          if (value.empty()) records_.erase(key);
+          update_digest();
+          notify_watchers();
+        }
+        if (status || !is_urgent) return then(status);
+        store_later(key);
+        then(status.error().about(
+            "this is in effect, but is lost if the hub restarts before it can write again"));
+      });
 }
 
 }  // namespace hyps::hub

@@ -61,6 +61,26 @@ void CrossingCounts::add(std::uint64_t sequence, const Crossing& crossing, std::
   ++day.counts[row][static_cast<int>(time % kMsPerDay / kMsPerQuarter)];
 }
 
+bool CrossingCounts::rewrite(std::uint64_t sequence, const Rewrite& rewritten) {
+  std::map<std::uint64_t, Day> changed;
+  const auto visit = [&](std::uint64_t number, const Day& before) {
+    Day after;
+    for (const auto& [crossing, counts] : before) {
+      const auto row = rewritten(crossing);
+      if (!row) continue;
+      for (const auto& [quarter, count] : counts) after[*row][quarter] += count;
+    }
+    if (after != before) changed[number] = std::move(after);
+  };
+  for (const auto& [number, text] : closed_) visit(number, parse(text));
+  for (const auto& [number, day] : open_) visit(number, day.counts);
+  for (auto& [number, counts] : changed) {
+    closed_.erase(number);
+    open_[number] = {std::move(counts), sequence};
+  }
+  return !changed.empty();
+}
+
 std::optional<store::Batch> CrossingCounts::begin_write(std::uint64_t sequence) {
   if (is_writing_ || open_.empty() || sequence < stored_through_ + kEventsPerWrite) return {};
   return begin_early_write(sequence);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -26,6 +27,10 @@ class CrossingCounts {
   // The sequence of the latest event that the stored records include.
   [[nodiscard]] std::uint64_t stored_through() const { return stored_through_; }
   void add(std::uint64_t sequence, const Crossing& crossing, std::int64_t unix_ms);
+  // Returns what a crossing is called from now on, or nothing if it is to be deleted.
+  using Rewrite = std::function<std::optional<Crossing>(Crossing)>;
+  // The next write stores the result. Returns whether any count has changed.
+  bool rewrite(std::uint64_t sequence, const Rewrite& rewritten);
 
   // The write that is due once the events up to `sequence` have been added, if there is one.
   std::optional<store::Batch> begin_write(std::uint64_t sequence);

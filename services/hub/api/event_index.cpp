@@ -156,6 +156,10 @@ std::vector<const EventIndex::Entry*> EventIndex::settle(
   return settled;
 }
 
+void EventIndex::replace_record(std::uint64_t sequence, std::string record) {
+  std::ranges::lower_bound(entries_, sequence, {}, &Entry::sequence)->record = std::move(record);
+}
+
 const EventIndex::Entry* EventIndex::find(const std::string& id) const {
   const auto found = std::ranges::find(entries_, id, &Entry::id);
   return found == entries_.end() ? nullptr : &*found;

@@ -54,6 +54,8 @@ class EventIndex {
   [[nodiscard]] Backlog backlog(const std::string& camera) const;
   // Ends the pending state of the matching events, and returns them with their new records.
   std::vector<const Entry*> settle(const std::function<bool(const Entry&)>& matches);
+  // Replaces an event's record by one that differs in none of the entry's other members.
+  void replace_record(std::uint64_t sequence, std::string record);
   // How many of the camera's events were removed while pending, since the last call.
   std::size_t take_lost(const std::string& camera) { return std::exchange(lost_[camera], 0); }
 

@@ -140,7 +140,8 @@ void on_query(Api& api, const Peer& peer, const protocol::Query& query) {
   Io& io = api.io;
   if (query.what == reply::Still::kQuery)
     return io.send(peer, protocol::Reply{query.request, api.stills.next(query.name)});
-  if (query.what == protocol::kDeleteVisits) return api.events.delete_visits(peer, query);
+  if (query.what == protocol::kDeleteVisits)
+    return api.events.delete_visits(peer, query, api.records.cameras());
   if (query.what == "notifications")
     return io.send(peer, protocol::Reply{query.request, api.events.next_notification(query.name)});
   if (query.what == "records") {

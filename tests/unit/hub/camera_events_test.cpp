@@ -149,6 +149,61 @@ TEST_F(EventHistory, DeletedAndExpiredVisitsStayGoneAndKeepTheirCounts) {
   EXPECT_EQ(ask({{"what", "counts"}}), counts);
 }
 
+class CountsOfALine : public EventHistory {
+ protected:
+  void SetUp() override {
+    Camera camera = new_camera("door");
+    ASSERT_TRUE(change(camera, {{"address", {"rtsp://camera/"}}, {"lines", {"gate=0.5,0,0.5,1"}}}));
+    w.request(protocol::PutRecord{1, "camera/door", dump(camera)});
+    put({crossing(1, "door"), crossing(2, "yard")});
+  }
+  static protocol::PutEvents::Event crossing(int id, const char* camera) {
+    json crossed = parse_json(event(id, "car", camera).json);
+    crossed.update({{"event", "cross"}, {"line", "gate"}, {"direction", "left"}});
+    return {crossed.dump(), {}};
+  }
+  void patch(const char* changes) {
+    w.request(protocol::PutRecord{1, "", std::string(R"({"camera/door":)") + changes + "}"});
+  }
+  static std::set<std::string> names_of(const json& crossings) {
+    std::set<std::string> names;
+    for (const json& one : crossings) {
+      names.insert(text_in(one, "camera") + " " + text_in(one, "line") + " " +
+                   text_in(one, "direction"));
+    }
+    return names;
+  }
+  void expect_also_after_a_restart(const std::set<std::string>& names) {
+    for (int run = 0; run < 2; ++run) {
+      EXPECT_EQ(names_of(ask({{"what", "counts"}}).at("days").at(0).at("counts")), names);
+      EXPECT_EQ(names_of(ask({{"what", "events"}}).at("events")), names);
+      restart(false);
+    }
+  }
+};
+
+TEST_F(CountsOfALine, FollowItsName) {
+  patch(
+      R"({"lines": {"gate": null, "drive": [[0.5, 0], [0.5, 1]]}, "renamed_lines": {"gate": "drive"}})");
+  expect_also_after_a_restart({"door drive left", "yard gate left"});
+  EXPECT_EQ(w.query("records").dump().find("renamed_lines"), std::string::npos);
+}
+
+TEST_F(CountsOfALine, TurnWithTheCamera) {
+  patch(R"({"rotation": 270, "lines": {"gate": [[0, 0.5], [1, 0.5]]}})");
+  expect_also_after_a_restart({"door gate down", "yard gate left"});
+}
+
+TEST_F(CountsOfALine, OutlastTheCameraUntilTheyAreDeletedWithItsLastEvents) {
+  w.request(protocol::PutRecord{1, "camera/door", ""});
+  expect_also_after_a_restart({"door gate left", "yard gate left"});
+  w.request(protocol::Query{1, "delete_visits", "door/counts"});
+  put({crossing(3, "door")});
+  expect_also_after_a_restart({"yard gate left"});
+  w.request(protocol::Query{1, "delete_visits", "door/counts"});
+  EXPECT_EQ(std::get<protocol::Refused>(w.to_client.back()).message, "no camera is called 'door'");
+}
+
 TEST_F(EventHistory, CountsOutlastTheEventsAndRestarts) {
   constexpr std::int64_t kDayMs = 86'400'000;
   constexpr int kPerDay = 31;

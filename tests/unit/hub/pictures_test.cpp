@@ -1,6 +1,7 @@
 // Pictures for people to look at.
 #include <gmock/gmock.h>
 
+#include "common/api/settings/camera.hpp"
 #include "common/base/json.hpp"
 #include "world.hpp"
 
@@ -63,6 +64,48 @@ TEST_F(HubPictures, OneIsMadeSmallAtATimeAndComesWithWhatWasFound) {
   w.step(PictureShrunk{Error{ErrorKind::invalid, "no image"}});
   EXPECT_THAT(std::get<protocol::Refused>(w.to_client.back()).message, HasSubstr("no image"));
   EXPECT_THAT(w.query("picture", "ghost").dump(), HasSubstr("no image of job 'ghost'"));
+}
+
+class HubCameraPictures : public HubPictures {
+ protected:
+  void define(const SettingTexts& texts) {
+    ASSERT_TRUE(change(camera_, texts));
+    w.request(protocol::PutRecord{1, "camera/door", dump(camera_)});
+  }
+  void film_frame(const std::string& job) {
+    UserInput input{ModelName("net"), Blob::copy_of("picture " + job), job, {}, {}, "door"};
+    input.is_discoverable = false;
+    w.step(input);
+    w.settle();
+  }
+  bool is_kept(const char* job) { return w.state().finished.has_feature_maps(JobId(job)); }
+
+ private:
+  Camera camera_ = new_camera("door");
+};
+
+TEST_F(HubCameraPictures, GoWhenTheCameraShowsSomethingElse) {
+  define({{"address", {"mqtt"}}, {"model", {"net"}}});
+  define({{"zones", {"steps=0,0,1,0,1,1"}}});
+  EXPECT_TRUE(is_kept("job3"));
+  for (const auto& [key, text] :
+       {std::pair("address", "rtsp://camera/"), {"rotate", "90"}, {"enabled", "off"}}) {
+    film_frame(key);
+    ASSERT_TRUE(is_kept(key));
+    define({{key, {text}}});
+    EXPECT_FALSE(is_kept(key)) << key;
+  }
+  EXPECT_FALSE(is_kept("job3"));
+  EXPECT_TRUE(is_kept("job2"));
+}
+
+TEST_F(HubCameraPictures, AFrameThatFinishesLateIsHiddenAndThenGoes) {
+  define({{"address", {"rtsp://camera/"}}, {"model", {"net"}}, {"enabled", {"off"}}});
+  film_frame("late");
+  EXPECT_EQ(w.query("pictures")["pictures"].size(), 1U);
+  w.advance(61'000);
+  EXPECT_FALSE(is_kept("late"));
+  EXPECT_TRUE(is_kept("job2"));
 }
 
 class HubWithoutPictures : public HubPictures {
