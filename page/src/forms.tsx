@@ -4,8 +4,8 @@ import {useState} from 'preact/hooks';
 import type {Camera} from './api';
 import {deploy, perform} from './gateway';
 import type {Actions, Form, State} from './state';
-import {ActionForm, Panel} from './panel';
-import {keyOf} from './sources';
+import {ActionForm, LateFailure, Panel} from './panel';
+import {pictureKeyOf} from './sources';
 import {nameFor} from './words';
 import {ZoneEditor} from './zones';
 
@@ -77,43 +77,65 @@ function Settings({state, camera}: {state: State; camera: Camera}) {
 
 function AddCamera({state}: {state: State}) {
   const [typed, setTyped] = useState('');
-  const name = typed && nameFor(typed, [...state.reports.keys()]);
+  const taken = [...state.reports.keys(), ...state.cameraNames];
+  const name = typed && nameFor(typed, taken);
   const models = state.cluster?.models ?? [];
   const gateways = state.cluster?.status.gateways?.filter(({online}) => online) ?? [];
-  const exists = state.reports.has(name);
+  // The form's defaults must not replace the settings of an existing camera.
+  const exists = taken.includes(name);
+  const run = (fields: FormData) =>
+    perform('add-camera', exists ? {name, address: String(fields.get('address'))} : {...Object.fromEntries(fields), name, 'display-name': typed});
   return (
-    <ActionForm submit={exists ? 'Replace' : 'Add'} command={['camera', 'add', name || 'NAME', 'ADDRESS']}
-                run={fields => perform('add-camera', {...Object.fromEntries(fields), name, 'display-name': typed})}>
+    <ActionForm submit={exists ? 'Change address' : 'Add'} command={['camera', 'add', name || 'NAME', 'ADDRESS']} run={run}>
       <label>Name <input name="name" required autofocus placeholder="Front door" onInput={event => setTyped(event.currentTarget.value.trim())} /></label>
       {name !== typed && <p class="dim">Commands and topics call it <code>{name}</code>.</p>}
-      {exists && <p class="warning">This replaces the camera {name}, including its zones and lines. To keep them, use its Settings.</p>}
+      {exists && <p class="warning">The camera {name} exists. It gets this address, and keeps its other settings. To start again, remove it first.</p>}
       <label>Address <input name="address" required autocomplete="off" spellcheck={false} placeholder="rtsp://user:password@192.168.1.30/stream" /></label>
-      <ModelChoices state={state} />
-      {models.length === 0 && <p class="warning">Deploy a model first.</p>}
-      <label>Report only <input name="only" defaultValue="person,vehicle,animal" placeholder="all labels" spellcheck={false} /></label>
-      <label>Frames per second (optional) <input name="fps" type="number" min="0.01" max="60" step="any" /></label>
-      {gateways.length > 1 && (
-        <label>Gateway
-          <select name="on"><option value="">Any</option>{gateways.map(gateway => <option key={gateway.name}>{gateway.id ?? gateway.name}</option>)}</select>
-        </label>
-      )}
+      <div class="action" hidden={exists}>
+        <ModelChoices state={state} />
+        {models.length === 0 && <p class="warning">Deploy a model first.</p>}
+        <label>Report only <input name="only" defaultValue="person,vehicle,animal" placeholder="all labels" spellcheck={false} /></label>
+        <label>Frames per second (optional) <input name="fps" type="number" min="0.01" max="60" step="any" /></label>
+        {gateways.length > 1 && (
+          <label>Gateway
+            <select name="on"><option value="">Any</option>{gateways.map(gateway => <option key={gateway.name}>{gateway.id ?? gateway.name}</option>)}</select>
+          </label>
+        )}
+      </div>
+    </ActionForm>
+  );
+}
+
+function RemoveCamera({camera, actions}: {camera: Camera; actions: Actions}) {
+  const [forget, setForget] = useState(false);
+  const {name} = camera;
+  const run = async () => {
+    const output = await perform('remove-camera', {name, forget});
+    actions.forget(camera);
+    return output;
+  };
+  return (
+    <ActionForm submit="Remove" command={['camera', 'remove', name, ...forget ? ['--forget'] : []]} run={run}>
+      <p>The cluster stops reading this camera, and forgets its address, zones and lines. Its visits, their pictures and its counts stay under Visits, unless you delete them too.</p>
+      <label class="check"><input type="checkbox" checked={forget} onChange={event => setForget(event.currentTarget.checked)} /> Also delete its visits, pictures and counts</label>
     </ActionForm>
   );
 }
 
 // `hyps deploy` names the model after its file, and finds the other files by that name.
-async function deployFiles(fields: FormData) {
+async function deployFiles(fields: FormData, actions: Actions) {
   const chosen = fields.getAll('files') as File[];
   const models = chosen.filter(file => /\.onnx$/i.test(file.name));
   if (!models[0] || models.length > 1) throw new Error('Choose exactly one .onnx file, together with the files that belong to it.');
-  const name = String(fields.get('name')) || models[0].name.slice(0, -'.onnx'.length);
+  const typed = String(fields.get('name'));
+  const name = typed || models[0].name.slice(0, -'.onnx'.length);
   const endings = {onnx: 'onnx', txt: 'labels.txt', yaml: 'yaml', yml: 'yaml'} as Record<string, string>;
   const files = new Map(chosen.map(file => {
     const ending = endings[file.name.replace(/.*\./, '').toLowerCase()];
     return [ending ? `${name}.${ending}` : file.name, file];
   }));
   if (files.size < chosen.length) throw new Error('Choose at most one .txt file and one .yaml file.');
-  return deploy(`${name}.onnx`, files, fields.get('mode') === 'fast', String(fields.get('preprocess')));
+  return actions.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get('mode') === 'fast', String(fields.get('preprocess'))), name);
 }
 
 // These are the kinds of common/vision/image/kinds.cpp.
@@ -122,8 +144,8 @@ const PREPROCESSING = [
   ['0-to-255', 'RGB from 0 to 255'], ['keras-caffe', 'Keras’s VGG and ResNet'], ['keras-tf', 'Keras’s MobileNet and Inception'], ['keras-torch', 'Keras’s DenseNet'],
 ];
 
-const Deploy = () => (
-  <ActionForm submit="Deploy" command={['deploy', 'MODEL.onnx', '--fast']} run={deployFiles}>
+const Deploy = ({actions}: {actions: Actions}) => (
+  <ActionForm submit="Deploy" command={['deploy', 'MODEL.onnx', '--fast']} run={fields => deployFiles(fields, actions)}>
     <label>Files <input name="files" type="file" multiple required autofocus /></label>
     <p class="dim">Choose the .onnx file together with its labels (.txt), settings (.yaml) and external weights, if it has any.</p>
     <label>Name (optional) <input name="name" /></label>
@@ -141,7 +163,7 @@ function contentOf(form: Form, state: State, actions: Actions) {
     case 'add-camera':
       return {title: 'Add a camera', body: <AddCamera state={state} />};
     case 'deploy':
-      return {title: 'Deploy a model', body: <Deploy />};
+      return {title: 'Deploy a model', body: <Deploy actions={actions} />};
     case 'set-camera':
       return {title: `Settings of ${form.camera.display_name || form.camera.name}`, body: <Settings state={state} camera={form.camera} />};
     case 'switch-camera': {
@@ -166,20 +188,12 @@ function contentOf(form: Form, state: State, actions: Actions) {
       return {title: `Delete visit ${visit}`, body: <ActionForm submit="Delete" command={['camera', 'forget', name, '--visit', visit]} run={() => perform(kind, {name, visit})}>{text}</ActionForm>};
     }
     case 'edit-camera': {
-      const {camera} = form;
-      const picture = state.pictures.get(keyOf({model: camera.model, source: camera.name}));
+      const camera = state.reports.get(form.camera.name)?.camera ?? form.camera;
+      const picture = state.pictures.get(pictureKeyOf(camera));
       return {title: `Zones and lines of ${camera.display_name || camera.name}`, body: <ZoneEditor camera={camera} picture={picture} />};
     }
-    case 'remove-camera': {
-      const {name} = form.camera;
-      const run = async () => {
-        const output = await perform('remove-camera', {name});
-        actions.forget(form.camera);
-        return output;
-      };
-      const text = <p>The cluster stops reading this camera, and forgets its address, zones and lines.</p>;
-      return {title: `Remove ${name}`, body: <ActionForm submit="Remove" command={['camera', 'remove', name]} run={run}>{text}</ActionForm>};
-    }
+    case 'remove-camera':
+      return {title: `Remove ${form.camera.name}`, body: <RemoveCamera camera={form.camera} actions={actions} />};
     default: {
       const {kind, worker} = form;
       const [verb, options, text] = kind === 'drain'
@@ -193,5 +207,6 @@ function contentOf(form: Form, state: State, actions: Actions) {
 
 export function FormPanel({form, state, actions}: {form: Form; state: State; actions: Actions}) {
   const {title, body} = contentOf(form, state, actions);
-  return <Panel title={title} onClose={() => actions.showForm()}>{body}</Panel>;
+  const report = (message: string) => actions.setFailures([...new Set([...state.failures, `“${title}” failed: ${message}`])]);
+  return <Panel title={title} onClose={() => actions.showForm()}><LateFailure.Provider value={report}>{body}</LateFailure.Provider></Panel>;
 }

@@ -2,7 +2,7 @@
 import {currentUser, type User} from './login';
 import {bytes} from './words';
 
-export type Fields = Record<string, string | string[]>;
+export type Fields = Record<string, string | string[] | boolean | Record<string, string>>;
 
 export class NoGateway extends Error {}
 class NotFound extends Error {}
@@ -50,19 +50,19 @@ export async function claimLink(link: string): Promise<User> {
   }
 }
 
-export const endSession = () => post('log-out');
+export const endSession = (session: string) => post('log-out', undefined, {'Hyps-Login': asHeader({session})});
 
 /** Fails with the reason if this user cannot change the cluster from here. */
 export const checkAccess = () => post<{max_model_bytes: number}>('check');
 
 export const perform = async (action: string, fields: Fields) => (await post<{output: string}>(action, JSON.stringify(fields))).output;
 
-export async function deploy(model: string, files: Map<string, Blob>, fast: boolean, preprocess: string): Promise<string> {
+export async function deploy(model: string, name: string, files: Map<string, Blob>, fast: boolean, preprocess: string): Promise<string> {
   const sorted = [...files].sort(([a], [b]) => (a < b ? -1 : 1));
   const body = new Blob(sorted.map(([, file]) => file));
   // A browser does not read a refusal until it has sent the whole body.
   const {max_model_bytes: limit} = await checkAccess();
   if (body.size > limit) throw new Error(`the files exceed ${bytes(limit)}; use \`hyps deploy\`, or raise the gateway’s max_model_bytes`);
-  const upload = {model, fast, preprocess, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size]))};
+  const upload = {model, name, fast, preprocess, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size]))};
   return (await post<{output: string}>('deploy', body, {'Hyps-Upload': asHeader(upload)})).output;
 }

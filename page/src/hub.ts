@@ -35,6 +35,8 @@ export interface Listener {
 
 const randomName = () => crypto.getRandomValues(new Uint32Array(2)).reduce((text, n) => text + n.toString(36), '');
 
+export const newJobName = () => `page-${randomName()}`;
+
 export class Hub {
   private client: MqttClient;
   private readonly brokers: Brokers;
@@ -182,9 +184,8 @@ export class Hub {
     });
   }
 
-  // The name of its job. Its answer may be large, so who wants it asks for the job.
-  send(model: string, picture: Uint8Array, name: string, keepsOutputs: boolean, refused: (why: string) => void): string {
-    const job = `page-${randomName()}`;
+  // The job's result may be large, so the page asks for it.
+  send(job: string, model: string, picture: Uint8Array, name: string, keepsOutputs: boolean, refused: (why: string) => void) {
     this.refusals.set(job, refused);
     const properties = {
       responseTopic: `${this.own}/answer`,
@@ -194,6 +195,5 @@ export class Hub {
     this.client.publish(`hyps/${model}/input`, picture as never, {qos: 1, properties}, error => {
       if (error) refused(`the broker does not let this user send images: ${error.message}`);
     });
-    return job;
   }
 }

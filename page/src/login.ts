@@ -7,6 +7,8 @@ export interface User {
 }
 
 const KEY = 'hyps-user';
+const SESSION_KEY = 'hyps-session ';  // Each session has its own key, so that no tab overwrites another's.
+const otherTabs = new BroadcastChannel('hyps-log-out');
 let current: User | undefined;
 
 export const currentUser = () => current;
@@ -22,8 +24,35 @@ export function savedUser(): User | undefined {
   }
 }
 
+/** Tabs that log in separately have a session each, and logging out must end them all. */
+export function rememberSession(session: string) {
+  try {
+    localStorage.setItem(SESSION_KEY + session, 'yes');
+  } catch {
+    // If the browser blocks storage, only this tab knows the session.
+  }
+}
+
+/** Returns all sessions of this browser, and forgets them. */
+export function takeSessions(): string[] {
+  const sessions = new Set([current?.session, savedUser()?.session]);
+  try {
+    for (const key of Object.keys(localStorage).filter(one => one.startsWith(SESSION_KEY))) {
+      sessions.add(key.slice(SESSION_KEY.length));
+      localStorage.removeItem(key);
+    }
+  } catch {
+    // The browser blocks storage.
+  }
+  return [...sessions].filter(session => session !== undefined);
+}
+
+export const logOutOtherTabs = () => otherTabs.postMessage('');
+export const onLogOutElsewhere = (listener: () => void) => otherTabs.addEventListener('message', listener);
+
 export function saveUser(user?: User) {
   current = user;
+  if (user?.session) rememberSession(user.session);
   try {
     if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
     else sessionStorage.removeItem(KEY);

@@ -1,14 +1,15 @@
 // The page: looks at the cluster again and again, and shows it.
 import {render} from 'preact';
 
-import type {Channel, Checkpoint, CountedDay, Incident, Job, Minute, Overview, Partition, Picture, WholeJob} from './api';
+import type {Channel, Checkpoint, CountedDay, Incident, Job, Minute, Model, Overview, Partition, Picture, WholeJob} from './api';
 import {checkAccess, claimLink, endSession, perform, startSession, Unavailable, useGatewayAt} from './gateway';
-import {Hub} from './hub';
-import {currentUser, savedUser, saveUser, type User} from './login';
+import {Hub, newJobName} from './hub';
+import {currentUser, logOutOtherTabs, onLogOutElsewhere, rememberSession, savedUser, saveUser, takeSessions, type User} from './login';
 import {byDetail, missingMaps} from './maps';
 import {movesBetween} from './moves';
 import {Page} from './page';
-import {keyOf, latestPerSource} from './sources';
+import {isFinished} from './photo';
+import {hasSameView, keyOf, latestPerSource, pictureKeyOf} from './sources';
 import {hasFeatureMaps, stagesOf} from './stages';
 import {VIEWS, type Actions, type Cluster, type Sent, type State} from './state';
 import {spanOf} from './tally';
@@ -30,6 +31,7 @@ const MAX_INCIDENTS = 100;
 const RECENT_JOBS = 100;
 const THUMBNAILS_PER_POLL = 2;
 const THUMBNAIL_PIXELS = 640;
+const PHOTOS_AT_ONCE = 4;
 
 const state: State = {
   connection: 'connecting',
@@ -41,6 +43,10 @@ const state: State = {
   resultsPerSecond: [],
   moves: [],
   plans: new Map(),
+  shown: new URLSearchParams(location.search).get('model') ?? undefined,
+  photos: [],
+  failures: [],
+  cameraNames: [],
   verdicts: [],
   minutes: [],
   pictures: new Map(),
@@ -57,6 +63,8 @@ const state: State = {
 let hub: Hub;
 let drawing = false;
 let changedAt = 0;
+let isLoggingIn = false;
+let hasLookedAtHistory = false;
 
 function change(news: Partial<State>) {
   Object.assign(state, news);
@@ -150,8 +158,8 @@ async function lookAtPictures() {
     state.pictures.set(keyOf(job), picture);
   }
   for (const key of order) {
-    const isOfCamera = [...state.reports.values()].some(({camera}) => keyOf({model: camera.model, source: camera.name}) === key);
-    if (!isOfCamera && !state.latest.some(job => keyOf(job) === key)) state.pictures.delete(key);
+    const isOfCamera = [...state.reports.values()].some(({camera}) => pictureKeyOf(camera) === key);
+    if (!(isOfCamera ? reply.pictures : state.latest).some(job => keyOf(job) === key)) state.pictures.delete(key);
   }
   change({picturesAllowed: true});
 }
@@ -159,11 +167,30 @@ async function lookAtPictures() {
 // A camera that is removed simply stops reporting.
 async function lookAtCameras() {
   const known = [...state.reports.keys()];
-  if (known.length === 0) return;
+  if (known.length === 0 && state.view !== 'cameras') return;
   const reply = await hub.ask<{cameras: {name: string}[]}>('cameras').catch(() => undefined);
-  for (const name of known) {
-    if (reply && !reply.cameras.some(camera => camera.name === name)) state.reports.delete(name);
-  }
+  if (!reply) return;
+  const cameraNames = reply.cameras.map(({name}) => name);
+  for (const name of known.filter(one => !cameraNames.includes(one))) dropCamera(name);
+  change({cameraNames});
+}
+
+function dropCamera(name: string) {
+  const report = state.reports.get(name);
+  if (report) state.pictures.delete(pictureKeyOf(report.camera));
+  state.reports.delete(name);
+  change({cameraNames: state.cameraNames.filter(other => other !== name), showsCameraTabs: true});
+}
+
+// The visits and counts of removed cameras need the tabs too.
+async function lookAtHistory() {
+  if (hasLookedAtHistory || !state.cluster) return;
+  const replies = await Promise.all([hub.ask<VisitPage>('visits', {most: 1}), hub.ask<{days: CountedDay[]}>('counts', {since_unix_ms: spanOf({}, new Date()).since})])
+    .catch(() => undefined);
+  if (!replies) return;
+  hasLookedAtHistory = true;
+  const [{visits}, {days}] = replies;
+  if (visits.length > 0 || days.some(({counts}) => counts.length > 0)) actions.showCameraTabs();
 }
 
 async function findVisit(number: number) {
@@ -172,7 +199,7 @@ async function findVisit(number: number) {
 }
 
 async function lookAtVisits() {
-  if (state.view !== 'visits') return;
+  if (state.view !== 'visits') return lookAtHistory();
   const filter = state.visitFilter;
   const {pages, ...conditions} = filter;
   const page = await hub.ask<VisitPage>('visits', {...conditions, before: pages.at(-1), most: VISITS_PER_PAGE}).catch((error: Error): VisitPage => {
@@ -210,15 +237,33 @@ async function lookAtCounts() {
   change({counts});
 }
 
+// Only the photo that crosses the drawing needs its feature maps.
+async function sendPhoto(photo: Sent, file: File) {
+  photo.unsent = undefined;
+  const refuse = (problem: string) => {
+    photo.problem = problem;
+    change({});
+  };
+  const bytes = await file.arrayBuffer().catch(() => refuse(`The browser cannot read ${photo.name}.`));
+  const keepsMaps = photo === state.sent && state.cluster?.models.some(one => one.name === photo.model && hasFeatureMaps(one));
+  if (bytes) hub.send(photo.job, photo.model, new Uint8Array(bytes), file.name, Boolean(keepsMaps), refuse);
+}
+
+const photosUnderWay = () => state.photos.filter(photo => !isFinished(photo)).filter((photo, i) => i < PHOTOS_AT_ONCE || !photo.unsent);
+
 async function lookAtJobs() {
-  for (const followed of [state.sent, state.opened]) {
-    if (!followed || followed.problem || isOver(followed.whole)) continue;
+  for (const photo of photosUnderWay()) {
+    if (photo.unsent) await sendPhoto(photo, photo.unsent);
+  }
+  for (const followed of [...photosUnderWay(), state.opened]) {
+    if (!followed || isFinished(followed)) continue;
     try {
       const whole = await hub.ask<WholeJob>('job', {name: followed.job});
-      Object.assign(followed, {whole}, await hub.ask<{checkpoints: Checkpoint[]}>('checkpoints', {name: followed.job}).catch(() => ({})));
+      const isDrawn = followed === state.sent || followed === state.opened;
+      Object.assign(followed, {whole}, isDrawn && await hub.ask<{checkpoints: Checkpoint[]}>('checkpoints', {name: followed.job}).catch(() => ({})));
     } catch (error) {
       // An image that was dropped here may still be on its way.
-      if ((error as Error).cause && followed !== state.sent) followed.problem = 'The hub does not keep this job any more.';
+      if ((error as Error).cause && followed === state.opened) followed.problem = 'The hub does not keep this job any more.';
     }
     change({});
   }
@@ -238,8 +283,6 @@ async function lookAtMaps() {
     change({});
   }
 }
-
-const isOver = (job?: WholeJob) => job !== undefined && ['done', 'failed', 'superseded'].includes(job.state);
 
 // Looks once, and then again and again; at once where something has changed.
 function repeat(look: () => Promise<void>, pause: () => number): () => void {
@@ -300,6 +343,7 @@ function connect(user?: User, refusal = refusalOf(user)) {
     camera: camera => {
       if (state.removed.has(camera.name) && state.removed.get(camera.name) === camera.revision) return;
       state.removed.delete(camera.name);
+      if (!hasSameView(state.reports.get(camera.name)?.camera ?? camera, camera)) state.pictures.delete(pictureKeyOf(camera));
       state.reports.set(camera.name, {camera, at: performance.now()});
     },
     status: (service, id, online) => {
@@ -316,15 +360,19 @@ function connect(user?: User, refusal = refusalOf(user)) {
 
 // A name that the gateway does not know may be one of the broker's.
 async function logIn(name: string, password: string) {
+  if (isLoggingIn) return;
+  isLoggingIn = true;
   change({problem: ''});
   try {
     const session = await startSession(name, password);
+    if (session?.session) rememberSession(session.session);
     connect({name, ...session ?? {password}});
   } catch (error) {
     const problem = sentence((error as Error).message);
     if (error instanceof Unavailable) change({problem});
     else connect({name, password}, problem);
   }
+  isLoggingIn = false;
 }
 
 // A browser that is logged in already stays so, even if it opens a used link again.
@@ -357,6 +405,12 @@ function takeLink(): boolean {
   return true;
 }
 
+function leave() {
+  hub.close();
+  saveUser();
+  location.reload();
+}
+
 const actions: Actions = {
   logIn,
   showLogin: () => {
@@ -364,23 +418,37 @@ const actions: Actions = {
     change({connection: 'password', problem: ''});
   },
   logOut: async () => {
-    // Without the hub, the session cannot be ended, but nobody has its token any more.
-    if (currentUser()?.session) await endSession().catch(() => undefined);
+    // Without the hub, a session cannot be ended, but nobody has its token any more.
+    await Promise.allSettled(takeSessions().map(endSession));
     saveUser();
-    location.reload();
+    logOutOtherTabs();
+    leave();
   },
-  show: model => change({shown: model}),
-  send: async (model, file) => {
-    if (state.sent) URL.revokeObjectURL(state.sent.url);
-    const picture = new Uint8Array(await file.arrayBuffer());
-    const keepsMaps = state.cluster?.models.some(one => one.name === model && hasFeatureMaps(one));
-    const job = hub.send(model, picture, file.name, Boolean(keepsMaps), problem => {
-      if (state.sent === sent) change({sent: Object.assign(sent, {problem})});
-    });
-    const sent: Sent = {job, model, url: URL.createObjectURL(file), maps: new Map()};
-    change({sent});
+  // The query stays in the address while its fragment moves between views, jobs and visits.
+  show: model => {
+    const address = new URL(location.href);
+    address.searchParams.set('model', model);
+    history.replaceState(null, '', address);
+    change({shown: model});
+  },
+  // `hyps deploy` may derive another name than the file's.
+  showAfter: async (deployment, name) => {
+    const before = state.cluster?.models ?? [];
+    const output = await deployment();
+    const {models} = await hub.ask<{models: Model[]}>('models').catch(() => ({models: []}));
+    const changed = models.filter(one => !before.some(old => old.name === one.name && old.revision === one.revision));
+    actions.show((models.find(one => one.name === name) ?? changed[0])?.name ?? name);
+    return output;
+  },
+  send: (model, dropped) => {
+    if (dropped.length === 0) return;
+    const added = dropped.map(({name, file, problem}): Sent =>
+      ({job: newJobName(), model, name, problem, unsent: file, url: file ? URL.createObjectURL(file) : '', maps: new Map()}));
+    for (const {url} of state.photos.filter(isFinished)) URL.revokeObjectURL(url);
+    change({photos: [...added, ...state.photos.filter(photo => !isFinished(photo))], sent: added[0]});
     looks[1]?.();
   },
+  follow: sent => change({sent}),
   open: job => {
     history.replaceState(null, '', job ? `#job/${job}` : '#cluster');
     change({opened: job ? {job} : undefined});
@@ -394,9 +462,10 @@ const actions: Actions = {
   },
   showCameraTabs: () => change({showsCameraTabs: true}),
   showForm: form => change({form}),
+  setFailures: failures => change({failures}),
   forget: ({name, revision}) => {
     state.removed.set(name, revision);
-    state.reports.delete(name);
+    dropCamera(name);
   },
   filterVisits: visitFilter => {
     change({visitFilter});
@@ -417,6 +486,7 @@ function followAddress() {
   change({view: view ?? state.view, form: undefined, visit: undefined, opened: kind === 'job' && name ? {job: name} : undefined});
   looks.forEach(look => look());
 }
+onLogOutElsewhere(leave);
 addEventListener('hashchange', () => takeLink() || followAddress());
 if (!takeLink()) {
   followAddress();

@@ -7,7 +7,7 @@ import {AcceleratorLane, conditionOf, HubLane, Lane, WorkerLane} from './devices
 import {allowsMotion, Travellers, useStep, workerOf} from './journey';
 import {channelsOf, MAPS_PER_STAGE, Plane} from './maps';
 import type {Move} from './moves';
-import {Photo, PicturesOff} from './photo';
+import {Photo, Photos, PicturesOff} from './photo';
 import {featureMapOf, hasFeatureMaps, hasLayers, labelOf, layersOf, outputBytes, shapeText, shortName, stagesOf, type Stage} from './stages';
 import type {Actions, Cluster, Sent, State} from './state';
 import {bytes, plural} from './words';
@@ -81,6 +81,7 @@ export function Network({state, actions, cluster, model}: {state: State; actions
   const ofPlan = <Row extends {plan: string}>(rows: Row[]) => rows.filter(({plan}) => plan === model?.plan);
   const [copies, moves] = [ofPlan(cluster.copies), ofPlan(state.moves)];
   const sent = state.sent?.model === model?.name ? state.sent : undefined;
+  const photos = state.photos.filter(photo => photo.model === model?.name);
   const step = useStep(stages, sent);
   const showsMaps = model && hasFeatureMaps(model) && state.picturesAllowed !== false;
 
@@ -136,6 +137,7 @@ export function Network({state, actions, cluster, model}: {state: State; actions
           {sent && <Travellers stages={stages} step={step} sent={sent} />}
         </div>
       </div>
+      {photos.length > 1 && <Photos photos={photos} shown={sent} actions={actions} />}
       {model?.problem && !state.isSilent && <p class="hint warning">{model.name}: <WithCode text={model.problem} /></p>}
       {model && (state.picturesAllowed === false ? <PicturesOff state={state} /> : sent?.mapsProblem && <p class="hint warning">{sent.mapsProblem}</p>)}
       {sent && partitions.filter(hasLayers).length === 1 && <p class="hint dim">This model is not split, so its feature maps stay inside one worker.</p>}

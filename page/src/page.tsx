@@ -116,6 +116,11 @@ function Head({state, actions}: Props) {
       {savedUser() ? <button class="button" onClick={actions.logOut}>Log out</button>
         : lacksSession(status?.access) && <button class="button" onClick={actions.showLogin}>Log in</button>}
       {trouble && <p class="bad" role="alert"><WithCode text={trouble} /></p>}
+      {state.failures.map((failure, i) => (
+        <p key={failure} class="bad output" role="alert">
+          {failure} <button class="link" onClick={() => actions.setFailures(state.failures.filter((_, other) => other !== i))}>Dismiss</button>
+        </p>
+      ))}
       {status?.control?.problem && <p class="advice">{status.control.problem}</p>}
       {status?.access === 'open' && !status.loopback_only && <Advice text={OPEN} />}
       {lacksSession(status?.access) && (

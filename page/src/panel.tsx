@@ -1,6 +1,6 @@
 // A modal panel, and the form in it that performs an action.
-import type {ComponentChildren} from 'preact';
-import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
+import {createContext, type ComponentChildren} from 'preact';
+import {useContext, useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 
 import {checkAccess, NoGateway, Unavailable} from './gateway';
 import {sentence, shellWords} from './words';
@@ -23,6 +23,9 @@ export function Panel({title, onClose, children}: {title: string; onClose(): voi
     </dialog>
   );
 }
+
+/** Reports the failure of an action whose panel has been closed. */
+export const LateFailure = createContext((_message: string) => {});
 
 function Refusal({reason}: {reason: Error}) {
   const gateway = `${location.protocol}//${location.hostname}:${GATEWAY_PORT}`;
@@ -48,18 +51,21 @@ export function ActionForm({submit, command, run, children}: FormProps) {
   const [phase, setPhase] = useState<'editing' | 'running' | 'done'>('editing');
   const [message, setMessage] = useState('');
   const button = useRef<HTMLButtonElement>(null);
+  const reportLate = useContext(LateFailure);
   useEffect(() => void checkAccess().catch(error => error instanceof Unavailable || setRefusal(error)), []);
 
   const onSubmit = async (event: SubmitEvent) => {
     event.preventDefault();
     if (phase === 'done') return closePanelOf(button.current);
     if (phase === 'running' || refusal) return;
+    const dialog = button.current?.closest('dialog');
     setPhase('running');
     try {
       setMessage(await run(new FormData(event.target as HTMLFormElement)));
       setPhase('done');
       button.current?.focus();
     } catch (error) {
+      if (!dialog?.open || !dialog.isConnected) return reportLate((error as Error).message);
       setMessage((error as Error).message);
       setPhase('editing');
     }

@@ -1,21 +1,21 @@
-// The place where a photo is dropped, and where its result appears.
+// The place where photos are dropped, and where their results appear.
 import {useEffect, useRef, useState} from 'preact/hooks';
 
-import {Framed, Outcome} from './jobs';
+import {droppedFile, photosOf} from './dropped';
+import {Framed, Outcome, outcome} from './jobs';
 import {lacksSession} from './login';
-import type {Actions, Sent, State} from './state';
-import {duration} from './words';
+import type {Actions, Followed, Sent, State} from './state';
+import {duration, plural} from './words';
 
 export function Photo({model, sent, hasArrived, actions}: {model: string; sent?: Sent; hasArrived: boolean; actions: Actions}) {
   const [isDragged, setDragged] = useState(false);
   const element = useRef<HTMLDivElement>(null);
-  const take = (files?: FileList | null) => files?.[0] && actions.send(model, files[0]);
   useEffect(() => {
     const onDrag = (event: DragEvent) => {
       if (document.querySelector('dialog')) return;  // Its form may take the file.
       event.preventDefault();
       setDragged(event.type === 'dragover');
-      if (event.type === 'drop') take(event.dataTransfer?.files);
+      if (event.type === 'drop' && event.dataTransfer) photosOf(event.dataTransfer).then(photos => actions.send(model, photos));
     };
     const listening = new AbortController();
     for (const type of ['dragover', 'dragleave', 'drop'] as const) addEventListener(type, onDrag, {signal: listening.signal});
@@ -27,17 +27,43 @@ export function Photo({model, sent, hasArrived, actions}: {model: string; sent?:
     <div ref={element} class={`photo ${sent ? 'sent' : ''} ${isDragged ? 'dragged' : ''}`}>
       {!sent && <p><b>Drop a photo here</b> to follow it through the network.</p>}
       <figure>
-        {sent && <Framed key={sent.job} src={sent.url} answer={job?.answer} alt="the dropped photo" />}
+        {sent?.url && <Framed key={sent.job} src={sent.url} answer={job?.answer} alt="the dropped photo" />}
         <div role="status">{sent?.problem ? <p class="bad">{sent.problem}</p> : job && <Outcome job={job} />}</div>
       </figure>
       <p class="buttons">
         <label class={sent ? 'link' : 'button'}>
           {sent ? 'Another photo' : 'Choose a photo'}
-          <input type="file" accept="image/*" onChange={event => { take(event.currentTarget.files); event.currentTarget.value = ''; }} />
+          <input type="file" accept="image/*" multiple
+                 onChange={({currentTarget: input}) => { actions.send(model, [...input.files ?? []].map(droppedFile)); input.value = ''; }} />
         </label>
         {sent?.whole && <button class="link" onClick={() => actions.open(sent.job)}>Timeline</button>}
         {job?.state === 'done' && <span class="dim">really took {duration(job.latency_ms)}</span>}
       </p>
+    </div>
+  );
+}
+
+export const isFinished = ({problem, whole}: Followed) => Boolean(problem) || ['done', 'failed', 'superseded'].includes(whole?.state ?? '');
+
+// A click on a name sends that photo across the drawing.
+export function Photos({photos, shown, actions}: {photos: Sent[]; shown?: Sent; actions: Actions}) {
+  const failed = photos.filter(({problem, whole}) => problem || whole?.state === 'failed');
+  return (
+    <div class="photos">
+      <h3>{photos.filter(isFinished).length} of {plural(photos.length, 'photo')} finished{failed.length > 0 && <span class="bad">, {failed.length} failed</span>}</h3>
+      <ul>
+        {photos.map(photo => {
+          const {job, name, problem, whole} = photo;
+          return (
+            <li key={job}>
+              <button class="link" aria-pressed={photo === shown} onClick={() => actions.follow(photo)}>{name}</button>
+              <span class={failed.includes(photo) ? 'bad' : ''}>
+                {problem ?? (whole ? outcome({...whole, ...whole.answer, state: whole.state, error: whole.error}) : 'waiting')}
+              </span>
+            </li>
+          );
+        })}
+      </ul>
     </div>
   );
 }

@@ -4,12 +4,20 @@ import type {Camera, Point} from './api';
 export interface Shape {
   kind: 'zone' | 'line' | 'mask';
   name: string;
+  savedName?: string;  // A new shape has none.
   text: string;  // X,Y,X,Y as on the command line. It can be typed, so it may be incomplete.
 }
 
 export const shapesOf = ({zones, lines = {}, masks = {}}: Pick<Camera, 'zones' | 'lines' | 'masks'>): Shape[] =>
   ([['zone', zones], ['line', lines], ['mask', masks]] as const).flatMap(([kind, shapes]) =>
-    Object.entries(shapes).map(([name, points]): Shape => ({kind, name, text: points.join()})));
+    Object.entries(shapes).map(([name, points]): Shape => ({kind, name, savedName: name, text: points.join()})));
+
+/** Whether shapes that were drawn for one definition would replace just the same in the other. */
+export const hasSameShapes = (a: Camera, b: Camera) => a.rotation === b.rotation && JSON.stringify(shapesOf(a)) === JSON.stringify(shapesOf(b));
+
+/** The new names, by saved name. */
+export const renamesOf = (shapes: Shape[]): Record<string, string> =>
+  Object.fromEntries(shapes.flatMap(({name, savedName}) => (savedName === undefined || savedName === name ? [] : [[savedName, name]])));
 
 export function newShape(kind: Shape['kind'], others: Shape[]): Shape {
   let number = 1;

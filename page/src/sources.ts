@@ -23,6 +23,11 @@ export interface Source {
 
 export const keyOf = ({model, source}: {model: string; source?: string}) => `${model}/${source}`;
 
+export const pictureKeyOf = ({model, name}: Camera) => keyOf({model, source: name});
+
+/** Whether a picture from before a camera's report may still be shown after it. */
+export const hasSameView = (before: Camera, after: Camera) => after.enabled !== false && before.url === after.url && before.rotation === after.rotation;
+
 const LIMITS: Record<string, string> = {workers: 'the workers', decoding: 'video decoding', hub: 'the hub’s processor', link: 'the hub’s network link'};
 
 export function ratesOf({asked_fps, computed_fps = 0, reused_fps = 0, limited_by = ''}: Partial<Frames>): string {

@@ -1,5 +1,6 @@
 // What the page shows, and what its parts may do.
 import type {Camera, Channel, Checkpoint, Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, Visit, WholeJob, Worker} from './api';
+import type {Dropped} from './dropped';
 import type {Move} from './moves';
 import type {Report} from './sources';
 import type {Tracks} from './tracks';
@@ -32,7 +33,9 @@ export interface Followed {
 /** The job of a photo that was dropped here. */
 export interface Sent extends Followed {
   model: string;
+  name: string;
   url: string;
+  unsent?: File;  // It waits for its turn.
   maps: Map<string, Channel[]>;  // By tensor.
   mapsProblem?: string;
 }
@@ -58,13 +61,16 @@ export interface State {
   reports: Map<string, Report>;  // by camera name
   latest: Job[];                 // one for each source
   recent: Job[];
-  sent?: Sent;
+  photos: Sent[];  // Those of the latest drop, and earlier ones that were unfinished then.
+  sent?: Sent;     // The one that crosses the drawing.
   opened?: Followed;
   form?: Form;
+  failures: string[];  // Of actions whose panels had been closed.
+  cameraNames: string[];  // The hub knows also those that no gateway reports.
   tracks: Tracks;
   removed: Map<string, string | undefined>;  // The revisions of cameras that were removed here, by name.
   view?: View;  // It is unknown until the address or the cluster suggests one.
-  showsCameraTabs?: boolean;  // The user has asked for them, or opened one of their addresses.
+  showsCameraTabs?: boolean;  // The user has asked for them or opened one of their addresses, or visits are stored.
   visitFilter: VisitFilter;
   visitPage: VisitPage;
   visit?: Visit;  // It is open.
@@ -77,11 +83,15 @@ export interface Actions {
   showLogin(): void;
   logOut(): void;
   show(model: string): void;
-  send(model: string, file: File): void;
+  /** Performs a deployment, and then shows its model. */
+  showAfter(deployment: () => Promise<string>, name: string): Promise<string>;
+  send(model: string, photos: Dropped[]): void;
+  follow(photo: Sent): void;
   open(job?: string): void;
   fetchChannels(job: string, tensor: string): Promise<Channel[]>;
   showCameraTabs(): void;
   showForm(form?: Form): void;
+  setFailures(failures: string[]): void;
   forget(camera: Camera): void;
   filterVisits(filter: VisitFilter): void;
   openVisit(visit?: Visit): void;

@@ -4,7 +4,7 @@ import {useRef, useState} from 'preact/hooks';
 import type {Camera, Picture, Point} from './api';
 import {perform} from './gateway';
 import {ActionForm} from './panel';
-import {definitionOf, newShape, pointsOf, shapesOf, withoutLastPoint, withPoint, type Shape} from './shapes';
+import {definitionOf, hasSameShapes, newShape, pointsOf, renamesOf, shapesOf, withoutLastPoint, withPoint, type Shape} from './shapes';
 
 interface CanvasProps {
   picture?: Picture;
@@ -36,25 +36,40 @@ function Canvas({picture, shapes, selected, onPoint}: CanvasProps) {
   );
 }
 
+const OUTDATED = 'Somebody else has changed this camera’s zones, lines, masks or rotation, and saving would undo that.';
+
+// `camera` is the latest report, which the editor follows until the user changes something.
 export function ZoneEditor({camera, picture}: {camera: Camera; picture?: Picture}) {
-  const [shapes, setShapes] = useState(() => shapesOf(camera));
+  const [draft, setDraft] = useState<{base: Camera; shapes: Shape[]}>();
+  const shapes = draft?.shapes ?? shapesOf(camera);
+  const isOutdated = draft && !hasSameShapes(draft.base, camera);
+  const setShapes = (change: (all: Shape[]) => Shape[]) => setDraft(old => ({base: old?.base ?? camera, shapes: change(old?.shapes ?? shapes)}));
   const [index, select] = useState(0);
   const addZone = useRef<HTMLButtonElement>(null);
   const selected = shapes[index];
   const edit = (at: number, change: (shape: Shape) => Shape) => setShapes(all => all.map((shape, i) => (i === at ? change(shape) : shape)));
   const add = (kind: Shape['kind']) => {
-    setShapes([...shapes, newShape(kind, shapes)]);
+    setShapes(all => [...all, newShape(kind, all)]);
     select(shapes.length);
   };
   const remove = (at: number) => {
     addZone.current?.focus();
-    setShapes(shapes.filter((_, i) => i !== at));
+    setShapes(all => all.filter((_, i) => i !== at));
     select(0);
   };
-  const definitions = (kind: Shape['kind']) => shapes.filter(shape => shape.kind === kind).map(definitionOf);
+  const save = async () => {
+    if (isOutdated) throw new Error('Nothing is saved. Load the other changes first.');
+    const fields = (['zone', 'line', 'mask'] as const).flatMap(kind => {
+      const own = shapes.filter(shape => shape.kind === kind);
+      return [[kind, own.map(definitionOf)], [`renamed-${kind}s`, renamesOf(own)]];
+    });
+    return perform('edit-camera', {name: camera.name, revision: camera.revision ?? '', ...Object.fromEntries(fields)});
+  };
   return (
-    <ActionForm submit="Save" command={['camera', 'edit', camera.name, ...shapes.flatMap(shape => [`--${shape.kind}`, definitionOf(shape)])]}
-                run={() => perform('edit-camera', {name: camera.name, zone: definitions('zone'), line: definitions('line'), mask: definitions('mask')})}>
+    <ActionForm submit="Save" command={['camera', 'edit', camera.name, ...shapes.flatMap(shape => [`--${shape.kind}`, definitionOf(shape)])]} run={save}>
+      {isOutdated && (
+        <p class="advice" role="alert">{OUTDATED} <button type="button" class="link" onClick={() => setDraft(undefined)}>Load their changes, and discard mine</button></p>
+      )}
       <p class="buttons">
         <button type="button" class="button" ref={addZone} autofocus onClick={() => add('zone')}>Add zone</button>
         <button type="button" class="button" onClick={() => add('line')}>Add line</button>

@@ -122,7 +122,7 @@
     };
   }
   function N(t3, r3, i3, f4, u3, o4, e3, l3, c3, a4) {
-    var s3, p3, v3, w2, d3, k2, b, m3, M, C3, j2, H2, I2, q, A3, O3, P3, T2, N2 = r3.type;
+    var s3, p3, v3, w2, d3, k2, b, m3, M, C3, j2, H2, I2, q, A3, O3, P3, T3, N2 = r3.type;
     if (r3.constructor !== h) return null;
     128 & i3.__u && (c3 = 32 & i3.__u, s3 = i3.__c.__z) && (r3.__u |= c3, p3 = o4 = [], 8 == s3.nodeType ? l3 = V(s3, o4) : o4.push(s3), l3 = o4[0] || l3), (s3 = n.__b) && s3(r3);
     n: if ("function" == typeof N2) {
@@ -149,12 +149,12 @@
       } catch (t4) {
         if (e3.length = v3, r3.__v = null, c3 || o4) if (t4 && t4.then) {
           if (r3.__u |= 128 | c3, o4) {
-            for (~(P3 = o4.indexOf(l3 || void 0)) || (P3 = o4.length); (T2 = o4[P3 - 1]) && 8 == T2.nodeType; ) P3--;
-            for (; P3 < o4.length; P3++) if (T2 = o4[P3]) if (o4[P3] = null, A3) {
-              if (T2 == O3) break;
+            for (~(P3 = o4.indexOf(l3 || void 0)) || (P3 = o4.length); (T3 = o4[P3 - 1]) && 8 == T3.nodeType; ) P3--;
+            for (; P3 < o4.length; P3++) if (T3 = o4[P3]) if (o4[P3] = null, A3) {
+              if (T3 == O3) break;
             } else {
-              if (8 != T2.nodeType) break;
-              T2.data.startsWith("$s") && (O3 = V(A3 = T2));
+              if (8 != T3.nodeType) break;
+              T3.data.startsWith("$s") && (O3 = V(A3 = T3));
             }
           }
           if (!A3) {
@@ -242,6 +242,27 @@
     var i3, f4, u3, o4;
     n.__ && n.__(t3, r3), 9 == r3.nodeType && (r3 = r3.documentElement), f4 = (i3 = t3 && 32 & t3.__u) ? null : r3.__k, r3.__k = m($, { children: [t3] }), u3 = [], o4 = [], N(r3, r3.__k, f4 || p, p, r3.namespaceURI, f4 ? null : r3.firstChild ? d.call(r3.childNodes) : null, u3, f4 ? f4.__e : r3.firstChild, i3, o4), B(u3, r3.__k, o4), r3.__k.props.children = null;
   }
+  function Q(n2) {
+    function t3(n3) {
+      var r3, i3;
+      return this.getChildContext || (r3 = /* @__PURE__ */ new Set(), (i3 = {})[t3.__c] = this, this.getChildContext = function() {
+        return i3;
+      }, this.shouldComponentUpdate = function(n4) {
+        this.props.value != n4.value && r3.forEach(function(n5) {
+          n5.__g |= 4, C(n5);
+        });
+      }, this.sub = function(n4) {
+        r3.add(n4);
+        var t4 = n4.componentWillUnmount;
+        n4.componentWillUnmount = function() {
+          r3.delete(n4), t4 && t4.call(n4);
+        };
+      }), n3.children;
+    }
+    return t3.__c = "__cC" + s++, t3.__ = n2, t3.Provider = (t3.Consumer = function(n3, t4) {
+      return n3.children(t4);
+    }).contextType = t3, t3;
+  }
   n = { __e: function(n2, t3, r3, i3) {
     for (var f4, o4, e3; t3 = t3.__; ) if ((f4 = t3.__c) && (t3 = f4.__v) && !(1 & f4.__g)) {
       f4.__g |= 4;
@@ -265,6 +286,8 @@
 
   // src/login.ts
   var KEY = "hyps-user";
+  var SESSION_KEY = "hyps-session ";
+  var otherTabs = new BroadcastChannel("hyps-log-out");
   var current;
   var currentUser = () => current;
   var lacksSession = (access) => access !== void 0 && access !== "open" && access !== "passwords" && !current?.session;
@@ -275,8 +298,28 @@
       return void 0;
     }
   }
+  function rememberSession(session) {
+    try {
+      localStorage.setItem(SESSION_KEY + session, "yes");
+    } catch {
+    }
+  }
+  function takeSessions() {
+    const sessions = /* @__PURE__ */ new Set([current?.session, savedUser()?.session]);
+    try {
+      for (const key of Object.keys(localStorage).filter((one) => one.startsWith(SESSION_KEY))) {
+        sessions.add(key.slice(SESSION_KEY.length));
+        localStorage.removeItem(key);
+      }
+    } catch {
+    }
+    return [...sessions].filter((session) => session !== void 0);
+  }
+  var logOutOtherTabs = () => otherTabs.postMessage("");
+  var onLogOutElsewhere = (listener) => otherTabs.addEventListener("message", listener);
   function saveUser(user) {
     current = user;
+    if (user?.session) rememberSession(user.session);
     try {
       if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
       else sessionStorage.removeItem(KEY);
@@ -367,15 +410,15 @@
       throw error instanceof NoGateway ? new Error("no gateway replied; a link needs the gateway’s port, 32168 by default") : error;
     }
   }
-  var endSession = () => post("log-out");
+  var endSession = (session) => post("log-out", void 0, { "Hyps-Login": asHeader({ session }) });
   var checkAccess = () => post("check");
   var perform = async (action, fields) => (await post(action, JSON.stringify(fields))).output;
-  async function deploy(model, files, fast, preprocess) {
+  async function deploy(model, name, files, fast, preprocess) {
     const sorted = [...files].sort(([a4], [b]) => a4 < b ? -1 : 1);
     const body = new Blob(sorted.map(([, file]) => file));
     const { max_model_bytes: limit } = await checkAccess();
     if (body.size > limit) throw new Error(`the files exceed ${bytes(limit)}; use \`hyps deploy\`, or raise the gateway’s max_model_bytes`);
-    const upload = { model, fast, preprocess, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size])) };
+    const upload = { model, name, fast, preprocess, files: Object.fromEntries(sorted.map(([name2, file]) => [name2, file.size])) };
     return (await post("deploy", body, { "Hyps-Upload": asHeader(upload) })).output;
   }
 
@@ -416,6 +459,7 @@
   var CONTROL_TOPIC = "hyps/hub/control";
   var RESULTS_TOPIC = "hyps/camera/+/result";
   var randomName = () => crypto.getRandomValues(new Uint32Array(2)).reduce((text, n2) => text + n2.toString(36), "");
+  var newJobName = () => `page-${randomName()}`;
   var Hub = class {
     constructor(url, listener, user) {
       this.listener = listener;
@@ -553,9 +597,8 @@
         });
       });
     }
-    // The name of its job. Its answer may be large, so who wants it asks for the job.
-    send(model, picture, name, keepsOutputs, refused) {
-      const job = `page-${randomName()}`;
+    // The job's result may be large, so the page asks for it.
+    send(job, model, picture, name, keepsOutputs, refused) {
       this.refusals.set(job, refused);
       const properties = {
         responseTopic: `${this.own}/answer`,
@@ -565,7 +608,6 @@
       this.client.publish(`hyps/${model}/input`, picture, { qos: 1, properties }, (error) => {
         if (error) refused(`the broker does not let this user send images: ${error.message}`);
       });
-      return job;
     }
   };
 
@@ -625,6 +667,10 @@
   function A2(n2, t3) {
     var r3 = m2(7);
     return C2(r3.__H, t3) && (r3.__ = n2(), r3.__H = t3), r3.__;
+  }
+  function T2(n2) {
+    var t3 = r2.context[n2.__c], u3 = m2(9);
+    return u3.c = n2, t3 ? (null == u3.__ && (u3.__ = true, t3.sub(r2)), t3.props.value) : n2.__;
   }
   function x2(n2) {
     for (var t3, r3 = [], u3 = function() {
@@ -948,17 +994,51 @@
     ] });
   }
 
+  // src/dropped.ts
+  var isPhoto = (file) => file.type.startsWith("image/") || /\.(hei[cf]|tiff?|webp|p[bgpn]m)$/i.test(file.name);
+  var droppedFile = (file) => ({ name: file.name, file });
+  async function entriesOf(folder) {
+    const reader = folder.createReader();
+    const entries = [];
+    for (; ; ) {
+      const some = await new Promise((resolve, reject) => reader.readEntries(resolve, reject));
+      if (some.length === 0) return entries.sort((a4, b) => a4.name.localeCompare(b.name, "en", { numeric: true }));
+      entries.push(...some);
+    }
+  }
+  async function photosIn(entry) {
+    const name = entry.fullPath.slice(1);
+    try {
+      if (entry.isDirectory) {
+        const visible = (await entriesOf(entry)).filter((one) => !one.name.startsWith("."));
+        return (await Promise.all(visible.map(photosIn))).flat();
+      }
+      const file = await new Promise((resolve, reject) => entry.file(resolve, reject));
+      return isPhoto(file) ? [{ name, file }] : [];
+    } catch {
+      return [{ name, problem: `The browser cannot read ${name}.` }];
+    }
+  }
+  async function photosOf(transfer) {
+    const found = [...transfer.items].map(async (item) => {
+      const [entry, file] = [item.webkitGetAsEntry(), item.getAsFile()];
+      if (!entry?.isDirectory) return file ? [droppedFile(file)] : [];
+      const photos = await photosIn(entry);
+      return photos.length > 0 ? photos : [{ name: entry.name, problem: `The folder ${entry.name} has no photos.` }];
+    });
+    return (await Promise.all(found)).flat();
+  }
+
   // src/photo.tsx
   function Photo({ model, sent, hasArrived, actions: actions2 }) {
     const [isDragged, setDragged] = s2(false);
     const element = _2(null);
-    const take = (files) => files?.[0] && actions2.send(model, files[0]);
     y2(() => {
       const onDrag = (event) => {
         if (document.querySelector("dialog")) return;
         event.preventDefault();
         setDragged(event.type === "dragover");
-        if (event.type === "drop") take(event.dataTransfer?.files);
+        if (event.type === "drop" && event.dataTransfer) photosOf(event.dataTransfer).then((photos) => actions2.send(model, photos));
       };
       const listening = new AbortController();
       for (const type of ["dragover", "dragleave", "drop"]) addEventListener(type, onDrag, { signal: listening.signal });
@@ -972,16 +1052,24 @@
         " to follow it through the network."
       ] }),
       /* @__PURE__ */ a3("figure", { children: [
-        sent && /* @__PURE__ */ a3(Framed, { src: sent.url, answer: job?.answer, alt: "the dropped photo" }, sent.job),
+        sent?.url && /* @__PURE__ */ a3(Framed, { src: sent.url, answer: job?.answer, alt: "the dropped photo" }, sent.job),
         /* @__PURE__ */ a3("div", { role: "status", children: sent?.problem ? /* @__PURE__ */ a3("p", { class: "bad", children: sent.problem }) : job && /* @__PURE__ */ a3(Outcome, { job }) })
       ] }),
       /* @__PURE__ */ a3("p", { class: "buttons", children: [
         /* @__PURE__ */ a3("label", { class: sent ? "link" : "button", children: [
           sent ? "Another photo" : "Choose a photo",
-          /* @__PURE__ */ a3("input", { type: "file", accept: "image/*", onChange: (event) => {
-            take(event.currentTarget.files);
-            event.currentTarget.value = "";
-          } })
+          /* @__PURE__ */ a3(
+            "input",
+            {
+              type: "file",
+              accept: "image/*",
+              multiple: true,
+              onChange: ({ currentTarget: input }) => {
+                actions2.send(model, [...input.files ?? []].map(droppedFile));
+                input.value = "";
+              }
+            }
+          )
         ] }),
         sent?.whole && /* @__PURE__ */ a3("button", { class: "link", onClick: () => actions2.open(sent.job), children: "Timeline" }),
         job?.state === "done" && /* @__PURE__ */ a3("span", { class: "dim", children: [
@@ -989,6 +1077,30 @@
           duration(job.latency_ms)
         ] })
       ] })
+    ] });
+  }
+  var isFinished = ({ problem, whole }) => Boolean(problem) || ["done", "failed", "superseded"].includes(whole?.state ?? "");
+  function Photos({ photos, shown, actions: actions2 }) {
+    const failed = photos.filter(({ problem, whole }) => problem || whole?.state === "failed");
+    return /* @__PURE__ */ a3("div", { class: "photos", children: [
+      /* @__PURE__ */ a3("h3", { children: [
+        photos.filter(isFinished).length,
+        " of ",
+        plural(photos.length, "photo"),
+        " finished",
+        failed.length > 0 && /* @__PURE__ */ a3("span", { class: "bad", children: [
+          ", ",
+          failed.length,
+          " failed"
+        ] })
+      ] }),
+      /* @__PURE__ */ a3("ul", { children: photos.map((photo) => {
+        const { job, name, problem, whole } = photo;
+        return /* @__PURE__ */ a3("li", { children: [
+          /* @__PURE__ */ a3("button", { class: "link", "aria-pressed": photo === shown, onClick: () => actions2.follow(photo), children: name }),
+          /* @__PURE__ */ a3("span", { class: failed.includes(photo) ? "bad" : "", children: problem ?? (whole ? outcome({ ...whole, ...whole.answer, state: whole.state, error: whole.error }) : "waiting") })
+        ] }, job);
+      }) })
     ] });
   }
   var PicturesOff = ({ state: state2 }) => lacksSession(state2.cluster?.status.access) ? null : /* @__PURE__ */ a3("p", { class: "hint dim", children: [
@@ -1013,6 +1125,8 @@
   var FORGET_MS = 6e4;
   var IDLE_MS = 1e4;
   var keyOf = ({ model, source }) => `${model}/${source}`;
+  var pictureKeyOf = ({ model, name }) => keyOf({ model, source: name });
+  var hasSameView = (before, after) => after.enabled !== false && before.url === after.url && before.rotation === after.rotation;
   var LIMITS = { workers: "the workers", decoding: "video decoding", hub: "the hub’s processor", link: "the hub’s network link" };
   function ratesOf({ asked_fps, computed_fps = 0, reused_fps = 0, limited_by = "" }) {
     if (!asked_fps) return "";
@@ -1334,6 +1448,8 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       children
     ] });
   }
+  var LateFailure = Q((_message) => {
+  });
   function Refusal({ reason }) {
     const gateway = `${location.protocol}//${location.hostname}:${GATEWAY_PORT}`;
     return /* @__PURE__ */ a3("div", { class: "advice", role: "note", children: reason instanceof NoGateway ? /* @__PURE__ */ a3("p", { children: [
@@ -1347,17 +1463,20 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const [phase, setPhase] = s2("editing");
     const [message, setMessage] = s2("");
     const button = _2(null);
+    const reportLate = T2(LateFailure);
     y2(() => void checkAccess().catch((error) => error instanceof Unavailable || setRefusal(error)), []);
     const onSubmit = async (event) => {
       event.preventDefault();
       if (phase === "done") return closePanelOf(button.current);
       if (phase === "running" || refusal) return;
+      const dialog = button.current?.closest("dialog");
       setPhase("running");
       try {
         setMessage(await run(new FormData(event.target)));
         setPhase("done");
         button.current?.focus();
       } catch (error) {
+        if (!dialog?.open || !dialog.isConnected) return reportLate(error.message);
         setMessage(error.message);
         setPhase("editing");
       }
@@ -1375,7 +1494,9 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
 
   // src/shapes.ts
-  var shapesOf = ({ zones, lines = {}, masks = {} }) => [["zone", zones], ["line", lines], ["mask", masks]].flatMap(([kind, shapes]) => Object.entries(shapes).map(([name, points]) => ({ kind, name, text: points.join() })));
+  var shapesOf = ({ zones, lines = {}, masks = {} }) => [["zone", zones], ["line", lines], ["mask", masks]].flatMap(([kind, shapes]) => Object.entries(shapes).map(([name, points]) => ({ kind, name, savedName: name, text: points.join() })));
+  var hasSameShapes = (a4, b) => a4.rotation === b.rotation && JSON.stringify(shapesOf(a4)) === JSON.stringify(shapesOf(b));
+  var renamesOf = (shapes) => Object.fromEntries(shapes.flatMap(({ name, savedName }) => savedName === void 0 || savedName === name ? [] : [[savedName, name]]));
   function newShape(kind, others) {
     let number = 1;
     while (others.some(({ name }) => name === `${kind}${number}`)) number++;
@@ -1420,59 +1541,67 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       ))
     ] });
   }
+  var OUTDATED = "Somebody else has changed this camera’s zones, lines, masks or rotation, and saving would undo that.";
   function ZoneEditor({ camera, picture }) {
-    const [shapes, setShapes] = s2(() => shapesOf(camera));
+    const [draft, setDraft] = s2();
+    const shapes = draft?.shapes ?? shapesOf(camera);
+    const isOutdated = draft && !hasSameShapes(draft.base, camera);
+    const setShapes = (change2) => setDraft((old) => ({ base: old?.base ?? camera, shapes: change2(old?.shapes ?? shapes) }));
     const [index, select] = s2(0);
     const addZone = _2(null);
     const selected = shapes[index];
     const edit = (at, change2) => setShapes((all) => all.map((shape, i3) => i3 === at ? change2(shape) : shape));
     const add = (kind) => {
-      setShapes([...shapes, newShape(kind, shapes)]);
+      setShapes((all) => [...all, newShape(kind, all)]);
       select(shapes.length);
     };
     const remove = (at) => {
       addZone.current?.focus();
-      setShapes(shapes.filter((_3, i3) => i3 !== at));
+      setShapes((all) => all.filter((_3, i3) => i3 !== at));
       select(0);
     };
-    const definitions = (kind) => shapes.filter((shape) => shape.kind === kind).map(definitionOf);
-    return /* @__PURE__ */ a3(
-      ActionForm,
-      {
-        submit: "Save",
-        command: ["camera", "edit", camera.name, ...shapes.flatMap((shape) => [`--${shape.kind}`, definitionOf(shape)])],
-        run: () => perform("edit-camera", { name: camera.name, zone: definitions("zone"), line: definitions("line"), mask: definitions("mask") }),
-        children: [
-          /* @__PURE__ */ a3("p", { class: "buttons", children: [
-            /* @__PURE__ */ a3("button", { type: "button", class: "button", ref: addZone, autofocus: true, onClick: () => add("zone"), children: "Add zone" }),
-            /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => add("line"), children: "Add line" }),
-            /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => add("mask"), children: "Add mask" }),
-            /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => edit(index, withoutLastPoint), children: "Undo point" })
-          ] }),
-          /* @__PURE__ */ a3(Canvas, { picture, shapes, selected, onPoint: (point, at) => edit(index, (shape) => withPoint(shape, point, at)) }),
-          /* @__PURE__ */ a3("p", { class: "dim", children: [
-            selected ? `Click the ${selected.kind === "line" ? "two ends" : "corners"} of ${selected.name}, or drag a point. ` : "Add a zone, a line or a mask. ",
-            "An object counts where the middle of its lower edge is. With zones, objects outside all of them are ignored. So are motion and objects in a mask."
-          ] }),
-          !picture && /* @__PURE__ */ a3("p", { class: "warning", children: [
-            "There is no image. It needs a camera that is live, and the hub’s setting ",
-            /* @__PURE__ */ a3("code", { children: "show_pictures" }),
-            "."
-          ] }),
-          /* @__PURE__ */ a3("ul", { class: "shapes", children: shapes.map((shape, i3) => /* @__PURE__ */ a3("li", { class: i3 === index ? "selected" : "", onFocusIn: () => select(i3), children: [
-            /* @__PURE__ */ a3("label", { children: [
-              { zone: "Zone", line: "Line", mask: "Mask" }[shape.kind],
-              /* @__PURE__ */ a3("input", { required: true, value: shape.name, onInput: ({ currentTarget: { value } }) => edit(i3, (old) => ({ ...old, name: value })) })
-            ] }),
-            /* @__PURE__ */ a3("label", { children: [
-              "Points",
-              /* @__PURE__ */ a3("input", { required: true, value: shape.text, placeholder: "X,Y,X,Y from 0 to 1", onInput: ({ currentTarget: { value } }) => edit(i3, (old) => ({ ...old, text: value })) })
-            ] }),
-            /* @__PURE__ */ a3("button", { type: "button", class: "button", "aria-label": `Delete ${shape.name}`, onClick: () => remove(i3), children: "Delete" })
-          ] }, i3)) })
-        ]
-      }
-    );
+    const save = async () => {
+      if (isOutdated) throw new Error("Nothing is saved. Load the other changes first.");
+      const fields = ["zone", "line", "mask"].flatMap((kind) => {
+        const own = shapes.filter((shape) => shape.kind === kind);
+        return [[kind, own.map(definitionOf)], [`renamed-${kind}s`, renamesOf(own)]];
+      });
+      return perform("edit-camera", { name: camera.name, revision: camera.revision ?? "", ...Object.fromEntries(fields) });
+    };
+    return /* @__PURE__ */ a3(ActionForm, { submit: "Save", command: ["camera", "edit", camera.name, ...shapes.flatMap((shape) => [`--${shape.kind}`, definitionOf(shape)])], run: save, children: [
+      isOutdated && /* @__PURE__ */ a3("p", { class: "advice", role: "alert", children: [
+        OUTDATED,
+        " ",
+        /* @__PURE__ */ a3("button", { type: "button", class: "link", onClick: () => setDraft(void 0), children: "Load their changes, and discard mine" })
+      ] }),
+      /* @__PURE__ */ a3("p", { class: "buttons", children: [
+        /* @__PURE__ */ a3("button", { type: "button", class: "button", ref: addZone, autofocus: true, onClick: () => add("zone"), children: "Add zone" }),
+        /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => add("line"), children: "Add line" }),
+        /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => add("mask"), children: "Add mask" }),
+        /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => edit(index, withoutLastPoint), children: "Undo point" })
+      ] }),
+      /* @__PURE__ */ a3(Canvas, { picture, shapes, selected, onPoint: (point, at) => edit(index, (shape) => withPoint(shape, point, at)) }),
+      /* @__PURE__ */ a3("p", { class: "dim", children: [
+        selected ? `Click the ${selected.kind === "line" ? "two ends" : "corners"} of ${selected.name}, or drag a point. ` : "Add a zone, a line or a mask. ",
+        "An object counts where the middle of its lower edge is. With zones, objects outside all of them are ignored. So are motion and objects in a mask."
+      ] }),
+      !picture && /* @__PURE__ */ a3("p", { class: "warning", children: [
+        "There is no image. It needs a camera that is live, and the hub’s setting ",
+        /* @__PURE__ */ a3("code", { children: "show_pictures" }),
+        "."
+      ] }),
+      /* @__PURE__ */ a3("ul", { class: "shapes", children: shapes.map((shape, i3) => /* @__PURE__ */ a3("li", { class: i3 === index ? "selected" : "", onFocusIn: () => select(i3), children: [
+        /* @__PURE__ */ a3("label", { children: [
+          { zone: "Zone", line: "Line", mask: "Mask" }[shape.kind],
+          /* @__PURE__ */ a3("input", { required: true, value: shape.name, onInput: ({ currentTarget: { value } }) => edit(i3, (old) => ({ ...old, name: value })) })
+        ] }),
+        /* @__PURE__ */ a3("label", { children: [
+          "Points",
+          /* @__PURE__ */ a3("input", { required: true, value: shape.text, placeholder: "X,Y,X,Y from 0 to 1", onInput: ({ currentTarget: { value } }) => edit(i3, (old) => ({ ...old, text: value })) })
+        ] }),
+        /* @__PURE__ */ a3("button", { type: "button", class: "button", "aria-label": `Delete ${shape.name}`, onClick: () => remove(i3), children: "Delete" })
+      ] }, i3)) })
+    ] });
   }
 
   // src/forms.tsx
@@ -1581,68 +1710,81 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
   function AddCamera({ state: state2 }) {
     const [typed, setTyped] = s2("");
-    const name = typed && nameFor(typed, [...state2.reports.keys()]);
+    const taken = [...state2.reports.keys(), ...state2.cameraNames];
+    const name = typed && nameFor(typed, taken);
     const models = state2.cluster?.models ?? [];
     const gateways = state2.cluster?.status.gateways?.filter(({ online }) => online) ?? [];
-    const exists = state2.reports.has(name);
-    return /* @__PURE__ */ a3(
-      ActionForm,
-      {
-        submit: exists ? "Replace" : "Add",
-        command: ["camera", "add", name || "NAME", "ADDRESS"],
-        run: (fields) => perform("add-camera", { ...Object.fromEntries(fields), name, "display-name": typed }),
-        children: [
-          /* @__PURE__ */ a3("label", { children: [
-            "Name ",
-            /* @__PURE__ */ a3("input", { name: "name", required: true, autofocus: true, placeholder: "Front door", onInput: (event) => setTyped(event.currentTarget.value.trim()) })
-          ] }),
-          name !== typed && /* @__PURE__ */ a3("p", { class: "dim", children: [
-            "Commands and topics call it ",
-            /* @__PURE__ */ a3("code", { children: name }),
-            "."
-          ] }),
-          exists && /* @__PURE__ */ a3("p", { class: "warning", children: [
-            "This replaces the camera ",
-            name,
-            ", including its zones and lines. To keep them, use its Settings."
-          ] }),
-          /* @__PURE__ */ a3("label", { children: [
-            "Address ",
-            /* @__PURE__ */ a3("input", { name: "address", required: true, autocomplete: "off", spellcheck: false, placeholder: "rtsp://user:password@192.168.1.30/stream" })
-          ] }),
-          /* @__PURE__ */ a3(ModelChoices, { state: state2 }),
-          models.length === 0 && /* @__PURE__ */ a3("p", { class: "warning", children: "Deploy a model first." }),
-          /* @__PURE__ */ a3("label", { children: [
-            "Report only ",
-            /* @__PURE__ */ a3("input", { name: "only", defaultValue: "person,vehicle,animal", placeholder: "all labels", spellcheck: false })
-          ] }),
-          /* @__PURE__ */ a3("label", { children: [
-            "Frames per second (optional) ",
-            /* @__PURE__ */ a3("input", { name: "fps", type: "number", min: "0.01", max: "60", step: "any" })
-          ] }),
-          gateways.length > 1 && /* @__PURE__ */ a3("label", { children: [
-            "Gateway",
-            /* @__PURE__ */ a3("select", { name: "on", children: [
-              /* @__PURE__ */ a3("option", { value: "", children: "Any" }),
-              gateways.map((gateway) => /* @__PURE__ */ a3("option", { children: gateway.id ?? gateway.name }, gateway.name))
-            ] })
+    const exists = taken.includes(name);
+    const run = (fields) => perform("add-camera", exists ? { name, address: String(fields.get("address")) } : { ...Object.fromEntries(fields), name, "display-name": typed });
+    return /* @__PURE__ */ a3(ActionForm, { submit: exists ? "Change address" : "Add", command: ["camera", "add", name || "NAME", "ADDRESS"], run, children: [
+      /* @__PURE__ */ a3("label", { children: [
+        "Name ",
+        /* @__PURE__ */ a3("input", { name: "name", required: true, autofocus: true, placeholder: "Front door", onInput: (event) => setTyped(event.currentTarget.value.trim()) })
+      ] }),
+      name !== typed && /* @__PURE__ */ a3("p", { class: "dim", children: [
+        "Commands and topics call it ",
+        /* @__PURE__ */ a3("code", { children: name }),
+        "."
+      ] }),
+      exists && /* @__PURE__ */ a3("p", { class: "warning", children: [
+        "The camera ",
+        name,
+        " exists. It gets this address, and keeps its other settings. To start again, remove it first."
+      ] }),
+      /* @__PURE__ */ a3("label", { children: [
+        "Address ",
+        /* @__PURE__ */ a3("input", { name: "address", required: true, autocomplete: "off", spellcheck: false, placeholder: "rtsp://user:password@192.168.1.30/stream" })
+      ] }),
+      /* @__PURE__ */ a3("div", { class: "action", hidden: exists, children: [
+        /* @__PURE__ */ a3(ModelChoices, { state: state2 }),
+        models.length === 0 && /* @__PURE__ */ a3("p", { class: "warning", children: "Deploy a model first." }),
+        /* @__PURE__ */ a3("label", { children: [
+          "Report only ",
+          /* @__PURE__ */ a3("input", { name: "only", defaultValue: "person,vehicle,animal", placeholder: "all labels", spellcheck: false })
+        ] }),
+        /* @__PURE__ */ a3("label", { children: [
+          "Frames per second (optional) ",
+          /* @__PURE__ */ a3("input", { name: "fps", type: "number", min: "0.01", max: "60", step: "any" })
+        ] }),
+        gateways.length > 1 && /* @__PURE__ */ a3("label", { children: [
+          "Gateway",
+          /* @__PURE__ */ a3("select", { name: "on", children: [
+            /* @__PURE__ */ a3("option", { value: "", children: "Any" }),
+            gateways.map((gateway) => /* @__PURE__ */ a3("option", { children: gateway.id ?? gateway.name }, gateway.name))
           ] })
-        ]
-      }
-    );
+        ] })
+      ] })
+    ] });
   }
-  async function deployFiles(fields) {
+  function RemoveCamera({ camera, actions: actions2 }) {
+    const [forget, setForget] = s2(false);
+    const { name } = camera;
+    const run = async () => {
+      const output = await perform("remove-camera", { name, forget });
+      actions2.forget(camera);
+      return output;
+    };
+    return /* @__PURE__ */ a3(ActionForm, { submit: "Remove", command: ["camera", "remove", name, ...forget ? ["--forget"] : []], run, children: [
+      /* @__PURE__ */ a3("p", { children: "The cluster stops reading this camera, and forgets its address, zones and lines. Its visits, their pictures and its counts stay under Visits, unless you delete them too." }),
+      /* @__PURE__ */ a3("label", { class: "check", children: [
+        /* @__PURE__ */ a3("input", { type: "checkbox", checked: forget, onChange: (event) => setForget(event.currentTarget.checked) }),
+        " Also delete its visits, pictures and counts"
+      ] })
+    ] });
+  }
+  async function deployFiles(fields, actions2) {
     const chosen = fields.getAll("files");
     const models = chosen.filter((file) => /\.onnx$/i.test(file.name));
     if (!models[0] || models.length > 1) throw new Error("Choose exactly one .onnx file, together with the files that belong to it.");
-    const name = String(fields.get("name")) || models[0].name.slice(0, -".onnx".length);
+    const typed = String(fields.get("name"));
+    const name = typed || models[0].name.slice(0, -".onnx".length);
     const endings = { onnx: "onnx", txt: "labels.txt", yaml: "yaml", yml: "yaml" };
     const files = new Map(chosen.map((file) => {
       const ending = endings[file.name.replace(/.*\./, "").toLowerCase()];
       return [ending ? `${name}.${ending}` : file.name, file];
     }));
     if (files.size < chosen.length) throw new Error("Choose at most one .txt file and one .yaml file.");
-    return deploy(`${name}.onnx`, files, fields.get("mode") === "fast", String(fields.get("preprocess")));
+    return actions2.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get("mode") === "fast", String(fields.get("preprocess"))), name);
   }
   var PREPROCESSING = [
     ["imagenet", "torchvision’s classifiers"],
@@ -1654,7 +1796,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     ["keras-tf", "Keras’s MobileNet and Inception"],
     ["keras-torch", "Keras’s DenseNet"]
   ];
-  var Deploy = () => /* @__PURE__ */ a3(ActionForm, { submit: "Deploy", command: ["deploy", "MODEL.onnx", "--fast"], run: deployFiles, children: [
+  var Deploy = ({ actions: actions2 }) => /* @__PURE__ */ a3(ActionForm, { submit: "Deploy", command: ["deploy", "MODEL.onnx", "--fast"], run: (fields) => deployFiles(fields, actions2), children: [
     /* @__PURE__ */ a3("label", { children: [
       "Files ",
       /* @__PURE__ */ a3("input", { name: "files", type: "file", multiple: true, required: true, autofocus: true })
@@ -1690,7 +1832,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       case "add-camera":
         return { title: "Add a camera", body: /* @__PURE__ */ a3(AddCamera, { state: state2 }) };
       case "deploy":
-        return { title: "Deploy a model", body: /* @__PURE__ */ a3(Deploy, {}) };
+        return { title: "Deploy a model", body: /* @__PURE__ */ a3(Deploy, { actions: actions2 }) };
       case "set-camera":
         return { title: `Settings of ${form.camera.display_name || form.camera.name}`, body: /* @__PURE__ */ a3(Settings, { state: state2, camera: form.camera }) };
       case "switch-camera": {
@@ -1714,20 +1856,12 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         return { title: `Delete visit ${visit}`, body: /* @__PURE__ */ a3(ActionForm, { submit: "Delete", command: ["camera", "forget", name, "--visit", visit], run: () => perform(kind, { name, visit }), children: text }) };
       }
       case "edit-camera": {
-        const { camera } = form;
-        const picture = state2.pictures.get(keyOf({ model: camera.model, source: camera.name }));
+        const camera = state2.reports.get(form.camera.name)?.camera ?? form.camera;
+        const picture = state2.pictures.get(pictureKeyOf(camera));
         return { title: `Zones and lines of ${camera.display_name || camera.name}`, body: /* @__PURE__ */ a3(ZoneEditor, { camera, picture }) };
       }
-      case "remove-camera": {
-        const { name } = form.camera;
-        const run = async () => {
-          const output = await perform("remove-camera", { name });
-          actions2.forget(form.camera);
-          return output;
-        };
-        const text = /* @__PURE__ */ a3("p", { children: "The cluster stops reading this camera, and forgets its address, zones and lines." });
-        return { title: `Remove ${name}`, body: /* @__PURE__ */ a3(ActionForm, { submit: "Remove", command: ["camera", "remove", name], run, children: text }) };
-      }
+      case "remove-camera":
+        return { title: `Remove ${form.camera.name}`, body: /* @__PURE__ */ a3(RemoveCamera, { camera: form.camera, actions: actions2 }) };
       default: {
         const { kind, worker } = form;
         const [verb, options, text] = kind === "drain" ? ["Drain", [], "Its partitions move to the other workers, so that you can stop it without interrupting a job."] : ["Resume", ["--undo"], "The worker may hold partitions again."];
@@ -1738,7 +1872,8 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
   function FormPanel({ form, state: state2, actions: actions2 }) {
     const { title, body } = contentOf(form, state2, actions2);
-    return /* @__PURE__ */ a3(Panel, { title, onClose: () => actions2.showForm(), children: body });
+    const report = (message) => actions2.setFailures([.../* @__PURE__ */ new Set([...state2.failures, `“${title}” failed: ${message}`])]);
+    return /* @__PURE__ */ a3(Panel, { title, onClose: () => actions2.showForm(), children: /* @__PURE__ */ a3(LateFailure.Provider, { value: report, children: body }) });
   }
 
   // src/devices.tsx
@@ -1971,6 +2106,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const ofPlan = (rows) => rows.filter(({ plan }) => plan === model?.plan);
     const [copies, moves] = [ofPlan(cluster.copies), ofPlan(state2.moves)];
     const sent = state2.sent?.model === model?.name ? state2.sent : void 0;
+    const photos = state2.photos.filter((photo) => photo.model === model?.name);
     const step = useStep(stages, sent);
     const showsMaps = model && hasFeatureMaps(model) && state2.picturesAllowed !== false;
     const { workers, status: { accelerators = [] } } = cluster;
@@ -2047,6 +2183,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
           ]
         }
       ) }),
+      photos.length > 1 && /* @__PURE__ */ a3(Photos, { photos, shown: sent, actions: actions2 }),
       model?.problem && !state2.isSilent && /* @__PURE__ */ a3("p", { class: "hint warning", children: [
         model.name,
         ": ",
@@ -2397,6 +2534,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       ] }),
       savedUser() ? /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.logOut, children: "Log out" }) : lacksSession(status?.access) && /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.showLogin, children: "Log in" }),
       trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: /* @__PURE__ */ a3(WithCode, { text: trouble }) }),
+      state2.failures.map((failure, i3) => /* @__PURE__ */ a3("p", { class: "bad output", role: "alert", children: [
+        failure,
+        " ",
+        /* @__PURE__ */ a3("button", { class: "link", onClick: () => actions2.setFailures(state2.failures.filter((_3, other) => other !== i3)), children: "Dismiss" })
+      ] }, failure)),
       status?.control?.problem && /* @__PURE__ */ a3("p", { class: "advice", children: status.control.problem }),
       status?.access === "open" && !status.loopback_only && /* @__PURE__ */ a3(Advice, { text: OPEN }),
       lacksSession(status?.access) && /* @__PURE__ */ a3("p", { class: "advice", children: [
@@ -2529,6 +2671,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   var RECENT_JOBS = 100;
   var THUMBNAILS_PER_POLL = 2;
   var THUMBNAIL_PIXELS = 640;
+  var PHOTOS_AT_ONCE = 4;
   var state = {
     connection: "connecting",
     problem: "",
@@ -2539,6 +2682,10 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     resultsPerSecond: [],
     moves: [],
     plans: /* @__PURE__ */ new Map(),
+    shown: new URLSearchParams(location.search).get("model") ?? void 0,
+    photos: [],
+    failures: [],
+    cameraNames: [],
     verdicts: [],
     minutes: [],
     pictures: /* @__PURE__ */ new Map(),
@@ -2555,6 +2702,8 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   var hub;
   var drawing = false;
   var changedAt = 0;
+  var isLoggingIn = false;
+  var hasLookedAtHistory = false;
   function change(news) {
     Object.assign(state, news);
     if (drawing) return;
@@ -2634,25 +2783,40 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       state.pictures.set(keyOf(job), picture);
     }
     for (const key of order) {
-      const isOfCamera = [...state.reports.values()].some(({ camera }) => keyOf({ model: camera.model, source: camera.name }) === key);
-      if (!isOfCamera && !state.latest.some((job) => keyOf(job) === key)) state.pictures.delete(key);
+      const isOfCamera = [...state.reports.values()].some(({ camera }) => pictureKeyOf(camera) === key);
+      if (!(isOfCamera ? reply.pictures : state.latest).some((job) => keyOf(job) === key)) state.pictures.delete(key);
     }
     change({ picturesAllowed: true });
   }
   async function lookAtCameras() {
     const known = [...state.reports.keys()];
-    if (known.length === 0) return;
+    if (known.length === 0 && state.view !== "cameras") return;
     const reply = await hub.ask("cameras").catch(() => void 0);
-    for (const name of known) {
-      if (reply && !reply.cameras.some((camera) => camera.name === name)) state.reports.delete(name);
-    }
+    if (!reply) return;
+    const cameraNames = reply.cameras.map(({ name }) => name);
+    for (const name of known.filter((one) => !cameraNames.includes(one))) dropCamera(name);
+    change({ cameraNames });
+  }
+  function dropCamera(name) {
+    const report = state.reports.get(name);
+    if (report) state.pictures.delete(pictureKeyOf(report.camera));
+    state.reports.delete(name);
+    change({ cameraNames: state.cameraNames.filter((other) => other !== name), showsCameraTabs: true });
+  }
+  async function lookAtHistory() {
+    if (hasLookedAtHistory || !state.cluster) return;
+    const replies = await Promise.all([hub.ask("visits", { most: 1 }), hub.ask("counts", { since_unix_ms: spanOf({}, /* @__PURE__ */ new Date()).since })]).catch(() => void 0);
+    if (!replies) return;
+    hasLookedAtHistory = true;
+    const [{ visits }, { days }] = replies;
+    if (visits.length > 0 || days.some(({ counts }) => counts.length > 0)) actions.showCameraTabs();
   }
   async function findVisit(number) {
     const pages = await Promise.all(["", "rejected"].map((kind) => hub.ask("visits", { before: number + 1, most: 1, state: kind })));
     return pages.flatMap(({ visits }) => visits).find(({ sequence }) => sequence === number);
   }
   async function lookAtVisits() {
-    if (state.view !== "visits") return;
+    if (state.view !== "visits") return lookAtHistory();
     const filter = state.visitFilter;
     const { pages, ...conditions } = filter;
     const page = await hub.ask("visits", { ...conditions, before: pages.at(-1), most: VISITS_PER_PAGE }).catch((error) => {
@@ -2688,14 +2852,29 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     }
     change({ counts });
   }
+  async function sendPhoto(photo, file) {
+    photo.unsent = void 0;
+    const refuse = (problem) => {
+      photo.problem = problem;
+      change({});
+    };
+    const bytes2 = await file.arrayBuffer().catch(() => refuse(`The browser cannot read ${photo.name}.`));
+    const keepsMaps = photo === state.sent && state.cluster?.models.some((one) => one.name === photo.model && hasFeatureMaps(one));
+    if (bytes2) hub.send(photo.job, photo.model, new Uint8Array(bytes2), file.name, Boolean(keepsMaps), refuse);
+  }
+  var photosUnderWay = () => state.photos.filter((photo) => !isFinished(photo)).filter((photo, i3) => i3 < PHOTOS_AT_ONCE || !photo.unsent);
   async function lookAtJobs() {
-    for (const followed of [state.sent, state.opened]) {
-      if (!followed || followed.problem || isOver(followed.whole)) continue;
+    for (const photo of photosUnderWay()) {
+      if (photo.unsent) await sendPhoto(photo, photo.unsent);
+    }
+    for (const followed of [...photosUnderWay(), state.opened]) {
+      if (!followed || isFinished(followed)) continue;
       try {
         const whole = await hub.ask("job", { name: followed.job });
-        Object.assign(followed, { whole }, await hub.ask("checkpoints", { name: followed.job }).catch(() => ({})));
+        const isDrawn = followed === state.sent || followed === state.opened;
+        Object.assign(followed, { whole }, isDrawn && await hub.ask("checkpoints", { name: followed.job }).catch(() => ({})));
       } catch (error) {
-        if (error.cause && followed !== state.sent) followed.problem = "The hub does not keep this job any more.";
+        if (error.cause && followed === state.opened) followed.problem = "The hub does not keep this job any more.";
       }
       change({});
     }
@@ -2713,7 +2892,6 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       change({});
     }
   }
-  var isOver = (job) => job !== void 0 && ["done", "failed", "superseded"].includes(job.state);
   function repeat(look, pause) {
     let timer;
     let looking = false;
@@ -2767,6 +2945,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       camera: (camera) => {
         if (state.removed.has(camera.name) && state.removed.get(camera.name) === camera.revision) return;
         state.removed.delete(camera.name);
+        if (!hasSameView(state.reports.get(camera.name)?.camera ?? camera, camera)) state.pictures.delete(pictureKeyOf(camera));
         state.reports.set(camera.name, { camera, at: performance.now() });
       },
       status: (service, id, online) => {
@@ -2780,15 +2959,19 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     }, user);
   }
   async function logIn(name, password) {
+    if (isLoggingIn) return;
+    isLoggingIn = true;
     change({ problem: "" });
     try {
       const session = await startSession(name, password);
+      if (session?.session) rememberSession(session.session);
       connect({ name, ...session ?? { password } });
     } catch (error) {
       const problem = sentence(error.message);
       if (error instanceof Unavailable) change({ problem });
       else connect({ name, password }, problem);
     }
+    isLoggingIn = false;
   }
   async function logInWith(link) {
     hub?.close();
@@ -2816,6 +2999,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     logInWith(link);
     return true;
   }
+  function leave() {
+    hub.close();
+    saveUser();
+    location.reload();
+  }
   var actions = {
     logIn,
     showLogin: () => {
@@ -2823,22 +3011,35 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       change({ connection: "password", problem: "" });
     },
     logOut: async () => {
-      if (currentUser()?.session) await endSession().catch(() => void 0);
+      await Promise.allSettled(takeSessions().map(endSession));
       saveUser();
-      location.reload();
+      logOutOtherTabs();
+      leave();
     },
-    show: (model) => change({ shown: model }),
-    send: async (model, file) => {
-      if (state.sent) URL.revokeObjectURL(state.sent.url);
-      const picture = new Uint8Array(await file.arrayBuffer());
-      const keepsMaps = state.cluster?.models.some((one) => one.name === model && hasFeatureMaps(one));
-      const job = hub.send(model, picture, file.name, Boolean(keepsMaps), (problem) => {
-        if (state.sent === sent) change({ sent: Object.assign(sent, { problem }) });
-      });
-      const sent = { job, model, url: URL.createObjectURL(file), maps: /* @__PURE__ */ new Map() };
-      change({ sent });
+    // The query stays in the address while its fragment moves between views, jobs and visits.
+    show: (model) => {
+      const address = new URL(location.href);
+      address.searchParams.set("model", model);
+      history.replaceState(null, "", address);
+      change({ shown: model });
+    },
+    // `hyps deploy` may derive another name than the file's.
+    showAfter: async (deployment, name) => {
+      const before = state.cluster?.models ?? [];
+      const output = await deployment();
+      const { models } = await hub.ask("models").catch(() => ({ models: [] }));
+      const changed = models.filter((one) => !before.some((old) => old.name === one.name && old.revision === one.revision));
+      actions.show((models.find((one) => one.name === name) ?? changed[0])?.name ?? name);
+      return output;
+    },
+    send: (model, dropped) => {
+      if (dropped.length === 0) return;
+      const added = dropped.map(({ name, file, problem }) => ({ job: newJobName(), model, name, problem, unsent: file, url: file ? URL.createObjectURL(file) : "", maps: /* @__PURE__ */ new Map() }));
+      for (const { url } of state.photos.filter(isFinished)) URL.revokeObjectURL(url);
+      change({ photos: [...added, ...state.photos.filter((photo) => !isFinished(photo))], sent: added[0] });
       looks[1]?.();
     },
+    follow: (sent) => change({ sent }),
     open: (job) => {
       history.replaceState(null, "", job ? `#job/${job}` : "#cluster");
       change({ opened: job ? { job } : void 0 });
@@ -2852,9 +3053,10 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     },
     showCameraTabs: () => change({ showsCameraTabs: true }),
     showForm: (form) => change({ form }),
+    setFailures: (failures) => change({ failures }),
     forget: ({ name, revision }) => {
       state.removed.set(name, revision);
-      state.reports.delete(name);
+      dropCamera(name);
     },
     filterVisits: (visitFilter) => {
       change({ visitFilter });
@@ -2874,6 +3076,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     change({ view: view ?? state.view, form: void 0, visit: void 0, opened: kind === "job" && name ? { job: name } : void 0 });
     looks.forEach((look) => look());
   }
+  onLogOutElsewhere(leave);
   addEventListener("hashchange", () => takeLink() || followAddress());
   if (!takeLink()) {
     followAddress();

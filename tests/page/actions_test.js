@@ -244,7 +244,7 @@ describe('A cluster with logins and roles', () => {
     await waitForJobs(2);
     await page.keyboard.type('ad');
     assert.equal(await name.inputValue(), 'road');
-    await page.getByText('This replaces the camera road').waitFor();
+    await page.getByText('The camera road exists').waitFor();
     await escape(page);
     assert.ok(await hasFocus(button(page, 'Add camera')));
   });

@@ -28,6 +28,14 @@ export async function open(url, options = {}) {
   return page;
 }
 
+// They share their storage, unlike the pages of open().
+export async function openTabs(url, count) {
+  const context = await browser.newContext({ignoreHTTPSErrors: true});
+  const tabs = await Promise.all(Array.from({length: count}, () => context.newPage()));
+  for (const tab of tabs) await tab.goto(url);
+  return tabs;
+}
+
 export const shoot = (page, name, fullPage = true) => folder && page.screenshot({path: join(folder, `${name}.png`), fullPage});
 
 export const button = (within, name) => within.getByRole('button', {name, exact: true});

@@ -5,7 +5,7 @@ import {createServer} from 'node:http';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 
-import {button, dropPhoto, logIn, open, openPanel, shoot, showView, submit} from './browser.js';
+import {button, dropPhoto, logIn, open, openPanel, openTabs, shoot, showView, submit} from './browser.js';
 import {ClosedCluster, Machines, root, until} from './cluster.js';
 
 describe('A cluster with logins', () => {
@@ -48,6 +48,23 @@ describe('A cluster with logins', () => {
       assert.deepEqual(page.faults, []);
       await page.close();
     }
+  });
+
+  test('logs the whole browser out, after logins in two tabs and a double click', async () => {
+    const tabs = await openTabs(cluster.gatewayUrl, 2);
+    for (const tab of tabs) {
+      await tab.getByLabel('Name').fill('alice');
+      await tab.getByLabel('Password').fill(cluster.passwords.alice);
+    }
+    for (const tab of tabs) {
+      await button(tab, 'Log in').dblclick();
+      await button(tab, 'Log out').waitFor();
+    }
+    assert.equal(await sessionsOf('alice'), 2);
+    await button(tabs[0], 'Log out').click();
+    for (const tab of tabs) await tab.getByLabel('Password').waitFor();
+    assert.equal(await sessionsOf('alice'), 0);
+    await tabs[0].context().close();
   });
 
   test('draws the feature maps of an operator’s photo', {skip: Boolean(Machines.NAMES)}, async () => {
