@@ -149,7 +149,7 @@ const Deploy = ({actions}: {actions: Actions}) => (
     <label>Files <input name="files" type="file" multiple required autofocus /></label>
     <p class="dim">Choose the .onnx file together with its labels (.txt), settings (.yaml) and external weights, if it has any.</p>
     <label>Name (optional) <input name="name" /></label>
-    <p class="dim">The default is the file’s name. A model of the same name is replaced.</p>
+    <p class="dim">The default is the file’s name. To replace a model, enter its name. It keeps its other options, such as replicas.</p>
     <label>Preprocessing
       <select name="preprocess"><option value="">As the model states</option>{PREPROCESSING.map(([kind, text]) => <option key={kind} value={kind}>{kind}: {text}</option>)}</select>
     </label>

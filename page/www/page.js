@@ -1806,7 +1806,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       "Name (optional) ",
       /* @__PURE__ */ a3("input", { name: "name" })
     ] }),
-    /* @__PURE__ */ a3("p", { class: "dim", children: "The default is the file’s name. A model of the same name is replaced." }),
+    /* @__PURE__ */ a3("p", { class: "dim", children: "The default is the file’s name. To replace a model, enter its name. It keeps its other options, such as replicas." }),
     /* @__PURE__ */ a3("label", { children: [
       "Preprocessing",
       /* @__PURE__ */ a3("select", { name: "preprocess", children: [

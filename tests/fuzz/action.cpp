@@ -21,11 +21,14 @@ const std::filesystem::path& scratch_folder() {
 }
 
 bool is_expected_word(const std::string& word) {
-  return word == "drain" || word == "deploy" || word == "--fast" || word == "--undo";
+  return word == "drain" || word == "deploy" || word == "--fast" || word == "--undo" ||
+         word == "--unset=fast" || word == "--unset=preprocess" || word.starts_with("--name=") ||
+         word.starts_with("--preprocess=");
 }
 
 void check_uploaded_files(const HypsCommand& command) {
-  fuzz::require(command.folder.parent_path() == scratch_folder(), "an upload in another folder");
+  fuzz::require(command.folder.parent_path().parent_path() == scratch_folder(),
+                "an upload in another folder");
   fuzz::require(std::filesystem::is_regular_file(command.folder / command.arguments.back()),
                 "a deployment without its model");
   std::uintmax_t bytes = 0;

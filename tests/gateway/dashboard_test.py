@@ -36,7 +36,7 @@ class Dashboard(unittest.TestCase):
         raw = socket.create_connection(("127.0.0.1", self.site.http_port), 60)
         raw.sendall(b'POST /dashboard/deploy HTTP/1.1\r\nHyps-Login: {}\r\nContent-Length: 9\r\n'
                     b'Hyps-Upload: {"model": "a.onnx", "files": {"a.onnx": 9}}\r\n\r\nhalf')
-        eventually(lambda: list(self.scratch.glob("*/a.onnx")))
+        eventually(lambda: list(self.scratch.glob("*/*/a.onnx")))
         return self.enterContext(raw)
 
     def expect(self, status, text, reply):
@@ -67,6 +67,15 @@ class Dashboard(unittest.TestCase):
         self.expect(400, "must name a kind", self.deploy(files, preprocess="../new.yaml"))
         self.expect(200, "publish images", self.deploy(files, preprocess="0-to-1"))
         self.assertEqual(site.call("/v1/models/new/infer", jpeg())[0], 200)
+
+    def test_an_upload_replaces_another_model_only_by_name(self):
+        site = self.site.start()
+        self.expect(200, "new is ready",
+                    self.deploy({"new.onnx": (site.home / "det.onnx").read_bytes()}, fast=True))
+        other = {"new.onnx": (ROOT / "models/traffic.onnx").read_bytes()}
+        self.expect(400, "--name", self.deploy(other))
+        self.expect(200, "new is ready", self.deploy(other, name="new"))
+        self.assertNotIn("fast", site.hyps("export"))
 
     def test_fields_stay_values_and_the_cameras_password_stays_private(self):
         site = self.site.start()

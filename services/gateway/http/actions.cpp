@@ -9,6 +9,7 @@
 
 #include "common/base/cache_folder.hpp"
 #include "common/base/ids.hpp"
+#include "common/base/random.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/http/origin.hpp"
 #include "common/cluster/runtime/log.hpp"
@@ -143,12 +144,13 @@ fs::path upload_folder(const Options& options) {
 Status receive_files(const http::Request& request, const FileSizes& files, std::size_t total,
                      const fs::path& folder) {
   std::error_code ignored;
-  if (::mkdir(folder.c_str(), S_IRWXU) != 0 ||
+  if (::mkdir(folder.parent_path().c_str(), S_IRWXU) != 0 ||
+      ::mkdir(folder.c_str(), S_IRWXU) != 0 ||
       fs::space(folder, ignored).available < total + kReservedDiskBytes) {
     return Error{ErrorKind::io,
                  fmt::format("the gateway cannot store the files in {}; free some space, set its "
                              "TMPDIR to a writable folder, or use `hyps deploy`",
-                             folder.parent_path().string())};
+                             scratch_root().string())};
   }
   const Milliseconds deadline = runtime::now().steady + kUploadTimeout;
   for (const auto& [name, bytes] : files) {
@@ -206,14 +208,17 @@ Result<std::string> Actions::deploy(const http::Request& request,
     return invalid(fmt::format("send the model, with at most {} files in all", kMaxFiles));
   }
   std::vector<std::string> arguments{"deploy"};
-  if (upload.value("fast", false)) arguments.emplace_back("--fast");
+  // The form states both choices, so neither stays from an earlier deployment.
+  arguments.emplace_back(upload.value("fast", false) ? "--fast" : "--unset=fast");
   if (const std::string kind = upload.value("preprocess", ""); !kind.empty()) {
     // A path would let the user read the gateway's files.
     if (!is_valid_name(kind)) return invalid("preprocess must name a kind, such as imagenet");
     arguments.push_back("--preprocess=" + kind);
+  } else {
+    arguments.emplace_back("--unset=preprocess");
   }
   // Otherwise, `hyps deploy` derives the name from the file's.
-  if (const std::string name = upload.value("name", ""); is_valid_name(name))
+  if (const std::string name = upload.value("name", ""); !name.empty())
     arguments.push_back("--name=" + name);
   arguments.insert(arguments.end(), {"--", model});
   HYPS_TRY(const std::size_t total, check_upload(files, options_.max_model_bytes));
@@ -225,17 +230,18 @@ Result<std::string> Actions::deploy(const http::Request& request,
     return Error{ErrorKind::overloaded, "another model is being deployed; try again afterwards"};
   }
 
-  const fs::path folder = upload_folder(options_);
+  // `hyps deploy` would take two uploads with one path for versions of the same model.
+  const fs::path folder = upload_folder(options_) / std::to_string(random_number());
   environment.push_back("TMPDIR=" + folder.string());
   std::error_code ignored;
-  fs::remove_all(folder, ignored);
+  fs::remove_all(folder.parent_path(), ignored);
   const Status received = receive_files(request, files, total, folder);
   auto output = received ? run_hyps({.arguments = std::move(arguments),
                                      .environment = std::move(environment),
                                      .folder = folder,
                                      .timeout = kDeployTimeout})
                          : received.error();
-  fs::remove_all(folder, ignored);
+  fs::remove_all(folder.parent_path(), ignored);
   return output;
 }
 
