@@ -6,6 +6,7 @@
 
 #include "common/api/admin/recheck_job.hpp"
 #include "common/api/settings/patch.hpp"
+#include "common/api/settings/view_mark.hpp"
 #include "common/base/random.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -95,7 +96,7 @@ Feed::Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> 
       recheck_prefix_(kRecheckJobs + client::random_name() + "-"),
       certificate_(camera_.certificate),
       monitor_(camera_, options.id, sensors, client::random_name() + "-"),
-      sampler_(camera_, client::random_name() + "-"),
+      sampler_(camera_, view_mark(camera_) + client::random_name() + "-"),
       budget_(random_number()) {
   if (!camera_.is_enabled) {
     thread_ = std::jthread(std::bind_front(&Feed::end_stored_scene, this));

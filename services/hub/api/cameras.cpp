@@ -1,6 +1,6 @@
 #include "services/hub/api/cameras.hpp"
 
-#include "common/api/settings/camera.hpp"
+#include "common/api/settings/view_mark.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/tracking/turning.hpp"
 #include "common/vision/video/address.hpp"
@@ -80,14 +80,8 @@ void follow_camera_changes(Api& api, FinishedJobs& finished, JobStore& store) {
 }
 
 void drop_late_frames(const ClientRecords& records, FinishedJobs& finished, JobStore& store) {
-  std::map<std::string, bool> is_read;
   drop_pictures_if(finished, store, [&](const JobSummary& job) {
-    if (job.is_discoverable || job.source.empty()) return false;
-    if (!is_read.contains(job.source)) {
-      const nlohmann::json camera = definition_of(records, job.source);
-      is_read[job.source] = !camera.empty() && !camera.contains("enabled");
-    }
-    return !is_read.at(job.source);
+    return !job.is_discoverable && is_without_camera(records, job);
   });
 }
 
@@ -127,9 +121,10 @@ std::string cameras_text(const Api& api) {
 
 bool is_without_camera(const ClientRecords& records, const JobSummary& job) {
   if (job.source.empty()) return false;
-  const nlohmann::json camera = definition_of(records, job.source);
-  return text_in(camera, "model") == job.model.text ? camera.contains("enabled")
-                                                    : !job.is_discoverable;
+  const auto camera = parsed_camera(records.latest(kCameraRecords + job.source));
+  if (!camera || camera->model != job.model.text) return !job.is_discoverable;
+  return !camera->is_enabled ||
+         (!job.is_discoverable && !job.id.text.starts_with(view_mark(*camera)));
 }
 
 bool has_masks(const ClientRecords& records, const std::string& camera) {

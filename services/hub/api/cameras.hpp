@@ -15,12 +15,13 @@ void on_camera_switch(Api& api, const std::string& topic, const Blob& payload);
 // Drops the pictures of the cameras whose view has changed, and renames the stored crossings of
 // lines that were renamed or turned.
 void follow_camera_changes(Api& api, FinishedJobs& finished, JobStore& store);
-// Drops the frames that were still being computed when their camera was turned off or removed.
+// Drops the frames that finished after such a change.
 void drop_late_frames(const ClientRecords& records, FinishedJobs& finished, JobStore& store);
 
 // The reply to the query `cameras`, which has no address.
 std::string cameras_text(const Api& api);
-// Whether the job is a recheck, or an image of a camera that is off, gone or has another model now.
+// Whether the job is a recheck, or an image of a camera that is off, is gone, or has another model
+// or view now.
 bool is_without_camera(const ClientRecords& records, const JobSummary& job);
 
 bool has_masks(const ClientRecords& records, const std::string& camera);

@@ -1,7 +1,7 @@
 // Pictures for people to look at.
 #include <gmock/gmock.h>
 
-#include "common/api/settings/camera.hpp"
+#include "common/api/settings/view_mark.hpp"
 #include "common/base/json.hpp"
 #include "world.hpp"
 
@@ -78,7 +78,8 @@ class HubCameraPictures : public HubPictures {
     w.step(input);
     w.settle();
   }
-  bool is_kept(const char* job) { return w.state().finished.has_feature_maps(JobId(job)); }
+  [[nodiscard]] std::string mark() const { return view_mark(camera_); }
+  bool is_kept(const std::string& job) { return w.state().finished.has_feature_maps(JobId(job)); }
 
  private:
   Camera camera_ = new_camera("door");
@@ -99,12 +100,23 @@ TEST_F(HubCameraPictures, GoWhenTheCameraShowsSomethingElse) {
   EXPECT_TRUE(is_kept("job2"));
 }
 
-TEST_F(HubCameraPictures, AFrameThatFinishesLateIsHiddenAndThenGoes) {
-  define({{"address", {"rtsp://camera/"}}, {"model", {"net"}}, {"enabled", {"off"}}});
-  film_frame("late");
-  EXPECT_EQ(w.query("pictures")["pictures"].size(), 1U);
-  w.advance(61'000);
-  EXPECT_FALSE(is_kept("late"));
+TEST_F(HubCameraPictures, AFrameThatFinishesAfterAChangeIsHiddenAndThenGoes) {
+  define({{"address", {"rtsp://camera/"}}, {"model", {"net"}}});
+  for (const auto& [key, text] :
+       {std::pair("address", "rtsp://other/"), {"rotate", "90"}, {"enabled", "off"}}) {
+    const std::string late = mark() + "late";
+    film_frame(mark() + "timely");
+    EXPECT_EQ(w.query("pictures")["pictures"].size(), 2U) << key;
+    define({{key, {text}}});
+    film_frame(late);
+    ASSERT_TRUE(is_kept(late));
+    EXPECT_EQ(w.query("pictures")["pictures"].size(), 1U) << key;
+    for (int second = 0; second <= 60; ++second) {
+      w.beat();
+      w.advance(1000);
+    }
+    EXPECT_FALSE(is_kept(late)) << key;
+  }
   EXPECT_TRUE(is_kept("job2"));
 }
 
