@@ -319,6 +319,7 @@ std::vector<Effect> Core::settle(Now now) {
   path_.attempts.redo_work_of_quarantined();
   path_.lifecycle.release_held_results();
   deliver_notices();
+  follow_camera_changes(api_, s.finished, path_.store);
   if (std::exchange(s.due.prune, false))
     prune(s, api_.incidents.named_jobs(), s.finished, path_.store);
   path_.store.flush();  // A job's record must name its new plan before the old one is deleted.
@@ -377,6 +378,7 @@ void Core::tick() {
   if (s.now.steady >= next_prune_) {
     next_prune_ = s.now.steady + kPrunePeriod;
     s.due.prune = true;
+    drop_late_frames(api_.records, s.finished, path_.store);
   }
   if (s.now.steady >= next_health_) {
     next_health_ = s.now.steady + kHealthPeriod;
