@@ -36,6 +36,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.name_values("ADDRESS", {"--parent", "--webhook"});
   hyps.name_values("PATTERN", {"--include", "--exclude"});
   hyps.name_values("TIME", {"--since", "--until"});
+  hyps.name_values("OPTIONS", {"--unset"});
   hyps.name_values("BYTES", {"--memory"});
 
   hyps.example("help", "hyps help deploy");

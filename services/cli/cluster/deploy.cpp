@@ -11,6 +11,7 @@
 
 #include "common/api/admin/default_detector.hpp"
 #include "common/base/printable.hpp"
+#include "common/base/shell_word.hpp"
 #include "common/model/cnn/weight_scales.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/partition/kind_names.hpp"
@@ -144,7 +145,8 @@ void warn_of_missing_labels(const Model& model) {
   const auto classes = answer::classes_of(*model.reader.detector, model.graph.outputs);
   const auto coco = coco_labels_file();
   if (classes && classes->value_or(kCocoClasses) == kCocoClasses && coco) {
-    fmt::print(stderr, "If it was trained on COCO's 80 classes, use --labels {}\n", coco->string());
+    fmt::print(stderr, "If it was trained on COCO's 80 classes, use --labels {}\n",
+               shell_word(coco->string()));
   }
 }
 

@@ -14,6 +14,7 @@
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/cluster/period.hpp"
 #include "services/cli/output/event_table.hpp"
+#include "services/cli/output/indented.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -84,7 +85,7 @@ Status write_pictures(Client& client, const CameraEvents& events, const std::str
 Result<int> get_events(const Cli& cli, Client& client, const EventFilter& filter,
                        const std::string& folder) {
   HYPS_TRY(const Events stored, fetch_events(client, filter));
-  if (cli.json()) fmt::print("{}\n", nlohmann::json{{"events", stored}}.dump(2));
+  if (cli.json()) fmt::print("{}\n", indented(nlohmann::json{{"events", stored}}));
   if (cli.json() && folder.empty()) return kOk;
   HYPS_TRY(const CameraEvents events, read_events(stored));
   if (!cli.json()) fmt::print("{}", event_table(events));

@@ -13,6 +13,7 @@
 #include "services/cli/cluster/passwords.hpp"
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/local/listeners.hpp"
+#include "services/cli/output/indented.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -175,7 +176,7 @@ Result<std::string> access_instructions(const Cli& cli, AccessRequest request) {
   if (const Status asked = ask_hub(cli, passwords, access); !asked)
     access.problem = asked.error().message;
   if (!access.client.models.empty()) access.model = access.client.models.front();
-  return cli.json() ? json_of(access).dump(2) + "\n" : text_of(access);
+  return cli.json() ? indented(json_of(access)) + "\n" : text_of(access);
 }
 
 Result<std::string> exposed_secrets(const Cli& cli) {

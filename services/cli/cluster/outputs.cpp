@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <set>
 
+#include "common/api/replies/json.hpp"
 #include "common/base/file.hpp"
 #include "common/model/cnn/graph.hpp"
 #include "common/model/cnn/limits.hpp"
@@ -13,6 +14,7 @@
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/lists.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
@@ -20,8 +22,6 @@
 namespace hyps::cli {
 
 namespace {
-
-using nlohmann::json;
 
 Result<cnn::DType> type_named(const std::string& name) {
   using cnn::DType;
@@ -120,7 +120,7 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
   for (const reply::Output& output : outputs) tensors.push_back(output.name);
   HYPS_TRY(const Texts files, npy_files(tensors, folder));
   Table table({"OUTPUT", "TYPE", "SHAPE", "FILE"});
-  json written = json::array();
+  Json written = Json::array();
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     const reply::Output& output = outputs[i];
     const std::string& file = files[i];
@@ -136,7 +136,7 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
     written.push_back(
         {{"name", output.name}, {"type", output.type}, {"shape", output.shape}, {"file", file}});
   }
-  fmt::print("{}", cli.json() ? written.dump(2) + "\n" : table.text());
+  fmt::print("{}", cli.json() ? indented(written) + "\n" : table.text());
   return kOk;
 }
 
@@ -158,7 +158,8 @@ Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& j
     HYPS_CHECK(write_file(one.file,
                           cnn::to_npy({type, data.size() == one.bytes ? one.shape : flat, data})));
   }
-  fmt::print("{}", cli.json() ? json{{reply::Checkpoint::kList, all}}.dump(2) + "\n" : shown(all));
+  fmt::print("{}",
+             cli.json() ? indented(Json{{reply::Checkpoint::kList, all}}) + "\n" : shown(all));
   flush_output();
   if (!cli.json() &&
       std::ranges::count(all, partition::kPictureTensor, &reply::Checkpoint::tensor) > 0) {
@@ -187,7 +188,7 @@ Result<int> draw_output(const Cli& cli, Client& client, const std::string& job,
       (std::filesystem::path(folder) / (file_names({job})[0] + ".jpg")).string();
   HYPS_TRY(const ImageResult result, read_result(reply.answer));
   HYPS_CHECK(write_drawn(picture, result, file));
-  fmt::print("{}\n", cli.json() ? json{{"file", file}}.dump(2) : file);
+  fmt::print("{}\n", cli.json() ? indented(Json{{"file", file}}) : file);
   return kOk;
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
+#include "services/cli/output/indented.hpp"
 
 namespace hyps::cli {
 
@@ -34,7 +35,7 @@ Result<ClientPasswords> read_passwords(const std::filesystem::path& folder) {
 
 Status write_passwords(const std::filesystem::path& folder, const ClientPasswords& passwords) {
   const mode_t mask = ::umask(S_IRWXG | S_IRWXO);
-  Status written = write_file(folder / kPasswordsFile, nlohmann::json(passwords).dump(2) + "\n");
+  Status written = write_file(folder / kPasswordsFile, indented(nlohmann::json(passwords)) + "\n");
   ::umask(mask);
   return written;
 }

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "common/base/printable.hpp"
+#include "common/base/shell_word.hpp"
 #include "common/plan/planning/wanted_replication.hpp"
 #include "services/cli/models/model_source.hpp"
-#include "services/cli/output/shell_word.hpp"
 
 namespace hyps::cli {
 namespace {

@@ -7,6 +7,7 @@
 #include "common/cluster/runtime/process.hpp"
 #include "services/cli/cluster/accelerators.hpp"
 #include "services/cli/commands/options.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/lists.hpp"
 #include "services/cli/output/table.hpp"
 
@@ -48,7 +49,7 @@ Result<int> add_and_test(const Cli& cli, protocol::Accelerator accelerator) {
     return state.error().about(accelerator.name + " is not added");
   }
   if (cli.json()) {
-    fmt::print("{}\n", Json(*state).dump(2));
+    fmt::print("{}\n", indented(Json(*state)));
   } else if (state->state == protocol::AcceleratorState::serving) {
     fmt::print("{} agrees with a CPU worker, and computes {} from now on\n{} sends it {}\n",
                accelerator.name, accelerator.model, state->host, state->format);
@@ -67,7 +68,7 @@ Result<int> list_accelerators(const Cli& cli) {
     table.add({one.name, one.address, one.model, as_words(enum_name(one.state)), one.host,
                one.format, std::to_string(one.done), one.problem});
   }
-  fmt::print("{}", cli.json() ? Json(status.accelerators).dump(2) + "\n" : table.text());
+  fmt::print("{}", cli.json() ? indented(Json(status.accelerators)) + "\n" : table.text());
   return kOk;
 }
 

@@ -9,6 +9,7 @@
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/instructions.hpp"
 #include "services/cli/cluster/passwords.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -43,7 +44,7 @@ Result<int> list_access(const Cli& cli, const std::string& folder) {
                one.models.empty() ? "all" : fmt::format("{}", fmt::join(one.models, ", "))});
     all.push_back({{"name", name}, {"role", one.role}, {"models", one.models}});
   }
-  return print_text(cli.json() ? all.dump(2) + "\n" : table.text());
+  return print_text(cli.json() ? indented(all) + "\n" : table.text());
 }
 
 // Returns whether the hub had the key.

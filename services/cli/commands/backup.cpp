@@ -5,10 +5,11 @@
 
 #include "common/api/replies/replies.hpp"
 #include "common/base/printable.hpp"
+#include "common/base/shell_word.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/backup_download.hpp"
 #include "services/cli/cluster/client_connection.hpp"
-#include "services/cli/output/shell_word.hpp"
+#include "services/cli/output/indented.hpp"
 
 namespace hyps::cli {
 
@@ -35,7 +36,7 @@ Result<int> run(const Cli& cli, const BackupOptions& options) {
   }
   if (cli.json()) {
     const nlohmann::json done{{"backup", options.folder}, {"folder", folder}, {"on_hub", !is_here}};
-    fmt::print("{}\n", done.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
+    fmt::print("{}\n", indented(done));
     return kOk;
   }
   fmt::print("{:<30}{}\nto start a hub from it:       hyps-hub --set data_folder={}\n",

@@ -6,6 +6,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "common/api/replies/json.hpp"
 #include "common/base/random.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -17,6 +18,7 @@
 #include "services/cli/commands/options.hpp"
 #include "services/cli/local/board_facts.hpp"
 #include "services/cli/models/local_run.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/cli/output/table.hpp"
 #include "services/worker/board.hpp"
@@ -25,8 +27,6 @@
 #include "services/worker/neighbours.hpp"
 
 namespace hyps::cli {
-
-using nlohmann::json;
 
 namespace {
 
@@ -165,8 +165,8 @@ double scalar_part(const Measured& measured) {
   return all > 0 ? scalar / all : 0;
 }
 
-json to_json(const Measured& measured) {
-  json steps = json::array();
+Json to_json(const Measured& measured) {
+  Json steps = Json::array();
   for (const auto& step : measured.steps) {
     steps.push_back({{"step", step.name}, {"ms", step.ms}, {"scalar", step.is_scalar()}});
   }
@@ -194,7 +194,7 @@ Result<int> report(const Cli& cli, BenchOptions options) {
   options.seconds = kSeconds / static_cast<double>(models.size() * precisions.size());
   const engine::FileReader read = worker::this_system().read;
   worker::BoardWatch watch(read);
-  json times = json::array();
+  Json times = Json::array();
   Table table({"model", "precision", "median ms", "least ms"});
   for (const std::string& model : models) {
     for (const std::string& precision : precisions) {
@@ -222,13 +222,13 @@ Result<int> report(const Cli& cli, BenchOptions options) {
        {"threads", std::to_string(options.threads > 0 ? options.threads : engine::usable_cpus())},
        {"release", HYPS_VERSION},
        {"engine", engine->arithmetic()}});
-  json all{{"times", times}};
+  Json all{{"times", times}};
   std::string text;
   for (const auto& [name, value] : facts) {
     all[name] = value;
     text += fmt::format("{:<12} {}\n", name, value);
   }
-  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : text + "\n" + table.text());
+  fmt::print("{}", cli.json() ? indented(all) + "\n" : text + "\n" + table.text());
   return kOk;
 }
 
@@ -251,9 +251,9 @@ Result<int> run(const Cli& cli, const BenchOptions& options) {
     all.push_back(std::move(measured));
   }
   if (cli.json()) {
-    json list = json::array();
+    Json list = Json::array();
     for (const auto& measured : all) list.push_back(to_json(measured));
-    fmt::print("{}\n", list.dump(2));
+    fmt::print("{}\n", indented(list));
     return kOk;
   }
   Table table({"model", "multiply-adds", "median ms", "least ms", "G/s", "memory", "scalar steps"});

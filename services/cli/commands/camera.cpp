@@ -10,6 +10,7 @@
 #include "common/vision/webhook/curl.hpp"
 #include "services/cli/commands/options.hpp"
 #include "services/cli/models/pictures.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -84,7 +85,7 @@ void print_cameras(const Cli& cli, const ListedCameras& cameras) {
       if (!line.empty()) notes += fmt::format("{}: {}\n", name, printable(line));
     }
   }
-  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text() + notes);
+  fmt::print("{}", cli.json() ? indented(all) + "\n" : table.text() + notes);
 }
 
 Result<int> await_first_result(const Cli& cli, const CameraAdmin& admin, const std::string& name) {

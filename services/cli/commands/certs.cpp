@@ -11,6 +11,7 @@
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/cluster/stored_access_list.hpp"
 #include "services/cli/install/control_node.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
 
@@ -148,7 +149,7 @@ Result<int> topics(const Cli& cli) {
                    {"read_by", readers},
                    {"what", right.what}});
   }
-  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text());
+  fmt::print("{}", cli.json() ? indented(all) + "\n" : table.text());
   return kOk;
 }
 

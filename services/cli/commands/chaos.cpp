@@ -11,6 +11,7 @@
 #include "services/cli/chaos/control_nodes.hpp"
 #include "services/cli/chaos/experiment.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/worker/corruption.hpp"
 
 namespace hyps::cli {
@@ -114,7 +115,7 @@ std::string text_of(Experiment& experiment, const Experiment::Summary& s, bool h
 
 Result<int> report(const Cli& cli, Experiment& experiment, bool has_jobs) {
   const Experiment::Summary summary = experiment.summary();
-  fmt::print("{}", cli.json() ? json_of(experiment, summary).dump(2) + "\n"
+  fmt::print("{}", cli.json() ? indented(json_of(experiment, summary)) + "\n"
                               : text_of(experiment, summary, has_jobs));
   const auto unanswered = summary.jobs.asked - summary.jobs.answered;
   if (unanswered > 0 && runtime::stop_requested().load()) {

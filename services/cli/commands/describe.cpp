@@ -19,6 +19,7 @@
 #include "services/cli/models/cut_options.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "services/cli/output/described.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/lists.hpp"
 #include "services/cli/output/output_files.hpp"
 
@@ -63,7 +64,7 @@ Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions
   HYPS_TRY(const auto spec, protocol::decode_spec(dump(model.spec)));
   const std::string& guesses = spec.guesses;
   if (!guesses.empty()) json["guesses"] = guesses;
-  fmt::print("{}", cli.json() ? json.dump(2) + "\n" : page_of(model));
+  fmt::print("{}", cli.json() ? indented(json) + "\n" : page_of(model));
   if (!cli.json() && !guesses.empty()) fmt::print("\n{}\n", printable(guesses, "\n"));
   if (const auto settings = image::parse_preprocess(spec.reading);
       !cli.json() && settings && !settings->is_known)
@@ -97,7 +98,7 @@ Result<int> run(const Cli& cli, const DescribeOptions& options) {
   HYPS_TRY(const Json json, client->query(options.what, options.name));
   if (options.what == "model") return describe_model(cli, *client, options, json);
   if (cli.json()) {
-    fmt::print("{}\n", json.dump(2));
+    fmt::print("{}\n", indented(json));
     return kOk;
   }
   if (options.what == "worker") {

@@ -11,6 +11,7 @@
 #include "services/cli/cluster/event_history.hpp"
 #include "services/cli/cluster/outputs.hpp"
 #include "services/cli/commands/camera.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/lists.hpp"
 
 namespace hyps::cli {
@@ -79,7 +80,7 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
   if (!options.name.empty() && reply.contains(options.what) && reply.at(options.what).empty()) {
     HYPS_CHECK(client->check_model(options.name));
   }
-  HYPS_TRY(const auto text, cli.json() ? reply.dump(2) + "\n" : shown(options.what, reply));
+  HYPS_TRY(const auto text, cli.json() ? indented(reply) + "\n" : shown(options.what, reply));
   fmt::print("{}", text);
   return kOk;
 }

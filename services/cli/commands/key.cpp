@@ -4,6 +4,7 @@
 
 #include "common/api/admin/records.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -40,7 +41,7 @@ Result<int> list_keys(const Cli& cli) {
     table.add({name, key.models.empty() ? "all" : fmt::format("{}", fmt::join(key.models, ", "))});
     all.push_back({{"name", name}, {"models", key.models}});
   }
-  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text());
+  fmt::print("{}", cli.json() ? indented(all) + "\n" : table.text());
   return kOk;
 }
 

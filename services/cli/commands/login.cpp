@@ -7,6 +7,7 @@
 #include "common/api/admin/records.hpp"
 #include "common/cluster/security/certs.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -86,7 +87,7 @@ Result<int> list_logins(const Cli& cli) {
     all.push_back({{"name", name}, {"role", login.role}, {"sessions", sessions}});
     if (has_links) all.back()["unused_links"] = links;
   }
-  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text());
+  fmt::print("{}", cli.json() ? indented(all) + "\n" : table.text());
   return kOk;
 }
 

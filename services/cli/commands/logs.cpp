@@ -13,6 +13,7 @@
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/local/cluster_note.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/lists.hpp"
 #include "services/cli/output/trace.hpp"
 
@@ -76,7 +77,7 @@ Result<int> show_job(const Cli& cli, const LogsOptions& options) {
     return kOk;
   }
   fmt::print("{}",
-             cli.json() ? Json(reply.timeline).dump(2) + "\n" : timeline_text(reply.timeline));
+             cli.json() ? indented(Json(reply.timeline)) + "\n" : timeline_text(reply.timeline));
   return kOk;
 }
 

@@ -7,6 +7,7 @@
 #include "common/base/units.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/models/networks.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -27,7 +28,7 @@ Result<int> run(const Cli& cli) {
                     {"what", network.what},
                     {"sha256", network.sha256}});
   }
-  fmt::print("{}", cli.json() ? list.dump(2) + "\n"
+  fmt::print("{}", cli.json() ? indented(list) + "\n"
                               : table.text() + "hyps deploy NAME fetches and installs one\n");
   return kOk;
 }

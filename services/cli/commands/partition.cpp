@@ -5,6 +5,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
+#include "common/base/shell_word.hpp"
 #include "common/plan/bundle/manifest.hpp"
 #include "common/plan/bundle/write.hpp"
 #include "common/plan/render/plan_views.hpp"
@@ -13,7 +14,6 @@
 #include "services/cli/local/signal_cleanup.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/progress.hpp"
-#include "services/cli/output/shell_word.hpp"
 
 namespace hyps::cli {
 

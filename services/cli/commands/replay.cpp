@@ -5,6 +5,7 @@
 
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/output/indented.hpp"
 
 namespace hyps::cli {
 
@@ -15,7 +16,7 @@ Result<int> replay(const Cli& cli, const std::string& job) {
   HYPS_TRY(const auto reply,
            client->request(protocol::Replay{0, JobId(job), JobId(random_name())}));
   if (cli.json()) {
-    fmt::print("{}\n", reply.dump(2));
+    fmt::print("{}\n", indented(reply));
     return kOk;
   }
   HYPS_TRY(const auto again, reply::read<reply::Outcome>(reply));

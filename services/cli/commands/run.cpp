@@ -6,6 +6,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "common/api/replies/json.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/model/cnn/measured.hpp"
@@ -29,7 +30,6 @@ namespace hyps::cli {
 
 namespace {
 
-using nlohmann::json;
 using Kind = ImageResult::Kind;
 
 constexpr std::size_t kMaxPayloadBytes = 256U << 20U;
@@ -172,7 +172,7 @@ void print_findings(const ImageResult& answer) {
 }
 
 // The first values of an output; how many there are is in its shape.
-std::string first_values(const json& values) {
+std::string first_values(const Json& values) {
   constexpr std::size_t kShown = 6;
   std::string text;
   for (std::size_t i = 0; i < std::min(values.size(), kShown); ++i) text += values[i].dump() + " ";

@@ -13,6 +13,7 @@
 #include "services/cli/joining/exchange.hpp"
 #include "services/cli/joining/tokens.hpp"
 #include "services/cli/local/host_names.hpp"
+#include "services/cli/output/indented.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -39,7 +40,7 @@ Result<int> print_new_token(const Cli& cli, const TokenOptions& options) {
   const std::string command = join_command(host, token, zone);
   const nlohmann::json all{
       {"token", token.text()}, {"id", token.id()}, {"zone", options.zone}, {"command", command}};
-  fmt::print("{}\n", cli.json() ? all.dump(2) : command);
+  fmt::print("{}\n", cli.json() ? indented(all) : command);
   return kOk;
 }
 
@@ -55,7 +56,7 @@ Result<int> list_tokens(const Cli& cli, const TokenOptions& options) {
                fmt::format("{:.1f}", static_cast<double>(left) / 3600)});
     all.push_back({{"id", token.id()}, {"zone", token.zone}, {"seconds_left", left}});
   }
-  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text());
+  fmt::print("{}", cli.json() ? indented(all) + "\n" : table.text());
   return kOk;
 }
 
@@ -93,7 +94,7 @@ Result<int> fetch_with_token(const Cli& cli, const TokenOptions& options) {
                 .timeout = std::chrono::seconds(options.timeout_s)},
                folder));
   const nlohmann::json all{{"name", options.name}, {"zone", zone}};
-  fmt::print("{}\n", cli.json() ? all.dump(2) : std::string(enum_name(zone)));
+  fmt::print("{}\n", cli.json() ? indented(all) : std::string(enum_name(zone)));
   return kOk;
 }
 

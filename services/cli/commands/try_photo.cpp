@@ -16,6 +16,7 @@
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/models/settings_search.hpp"
 #include "services/cli/output/findings.hpp"
+#include "services/cli/output/indented.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -118,7 +119,7 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
     const nlohmann::json all{{"convincing", is_convincing},
                              {"confirmed", is_convincing && !known.empty()},
                              {"candidates", candidates}};
-    fmt::print("{}\n", all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
+    fmt::print("{}\n", indented(all));
   } else {
     print_verdict(is_convincing, !known.empty(), model);
   }

@@ -7,6 +7,8 @@
 #include <fstream>
 #include <set>
 
+#include "common/base/file.hpp"
+#include "common/base/json_reader.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/output/image_outcome.hpp"
@@ -123,12 +125,14 @@ Result<CocoIds> CocoIds::read(const std::string& annotations) try {
   CocoIds ids;
   if (annotations.empty()) return ids;
   // The labelled objects are most of the file, and would not fit in a Pi's memory.
-  bool is_wanted = true;
-  const Json all =
-      Json::parse(std::ifstream(annotations), [&](int depth, auto event, const Json& key) {
-        if (depth == 1 && event == Json::parse_event_t::key) is_wanted = key != "annotations";
-        return is_wanted || depth == 0;
-      });
+  const auto is_wanted = [](std::size_t depth, const std::string& key) {
+    return depth == 1 ? key == "images" || key == "categories"
+                      : key == "id" || key == "file_name" || key == "name";
+  };
+  HYPS_TRY(const Blob text, map_file(annotations));
+  Json all;
+  const Status read = read_json(text.text(), all, {.keeps = is_wanted});
+  if (!read) throw std::invalid_argument(read.error().message);
   for (const Json& one : all.at("images")) {
     const Texts path = components_from_name(one.at("file_name"));
     ids.images.emplace(path[0], Image{path, one.at("id")});

@@ -7,6 +7,7 @@
 
 #include "common/base/text.hpp"
 #include "services/cli/output/csv_cell.hpp"
+#include "services/cli/output/indented.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -39,7 +40,7 @@ void CountPrinter::add(const Cells& cells, const std::string& utc_offset, std::i
                        {"label", label}, {"direction", direction}, {"count", count}};
     if (!utc_offset.empty()) row["utc_offset"] = utc_offset;
     if (rows_ > 1) fmt::print(",");
-    for (const std::string& text : split(row.dump(2), '\n')) fmt::print("\n    {}", text);
+    for (const std::string& text : split(indented(row), '\n')) fmt::print("\n    {}", text);
   } else {
     table_.add({time, camera, line, label, direction, std::to_string(count)});
     if (rows_ % kAlignedRows == 0) fmt::print("{}", table_.take_text());

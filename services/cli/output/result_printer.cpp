@@ -7,13 +7,14 @@
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/output/findings.hpp"
+#include "services/cli/output/indented.hpp"
 
 namespace hyps::cli {
 
 void ResultPrinter::add(const Json& result, const ImageOutcome& outcome) {
   ++count_;
   if (is_json_) {
-    const Texts lines = split(result.dump(2, ' ', false, Json::error_handler_t::replace), '\n');
+    const Texts lines = split(indented(result), '\n');
     fmt::print("{}\n  {}", count_ == 1 ? "[" : ",", fmt::join(lines, "\n  "));
     return flush_output();
   }

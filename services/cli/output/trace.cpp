@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
+#include "common/api/replies/json.hpp"
+
 namespace hyps::cli {
 
 namespace {
-
-using nlohmann::json;
 
 constexpr int kProcess = 1;
 constexpr int kHub = 1;  // its track
@@ -36,7 +36,7 @@ struct Stay {
 // Whole ones: readers add up when a slice ends, and nested ones must end with their parent.
 std::int64_t microseconds(double ms) { return std::llround(ms * 1000.0); }
 
-json slice(int track, const std::string& name, double begin, double end) {
+Json slice(int track, const std::string& name, double begin, double end) {
   return {{"ph", "X"},
           {"pid", kProcess},
           {"tid", track},
@@ -46,12 +46,12 @@ json slice(int track, const std::string& name, double begin, double end) {
 }
 
 // Some readers end what takes no time before it begins.
-void write_stage(json& events, int track, const Stage& stage) {
+void write_stage(Json& events, int track, const Stage& stage) {
   if (stage.end <= stage.begin) return;
   events.push_back(slice(track, stage.name, stage.begin, stage.end));
 }
 
-json track_name(int track, const std::string& name) {
+Json track_name(int track, const std::string& name) {
   return {{"ph", "M"},
           {"pid", kProcess},
           {"tid", track},
@@ -96,7 +96,7 @@ class Tracks {
 
   // Slices on one track may be nested, but not overlap otherwise: a worker that has several
   // partitions at a time gets further tracks.
-  void write(json& events) {
+  void write(Json& events) {
     int track = kHub;
     for (auto& [worker, stays] : stays_) {
       std::stable_sort(stays.begin(), stays.end(),
@@ -141,8 +141,8 @@ class Tracks {
             : Stay{place.second, begin, ms, {}, "taken back: " + event.detail});
   }
 
-  static void write(json& events, int track, const Stay& stay) {
-    json whole = slice(track, stay.partition, stay.begin, stay.end);
+  static void write(Json& events, int track, const Stay& stay) {
+    Json whole = slice(track, stay.partition, stay.begin, stay.end);
     if (!stay.detail.empty()) whole["args"] = {{"detail", stay.detail}};
     events.push_back(std::move(whole));
     for (const Stage& stage : stay.stages) write_stage(events, track, stage);
@@ -156,10 +156,10 @@ class Tracks {
 };
 
 // What is no stay of a partition: a mark on the hub's track.
-json mark(const reply::JobEvent& event) {
+Json mark(const reply::JobEvent& event) {
   std::string name = enum_name(event.event);
   if (!event.partition.empty()) name += " " + event.partition;
-  json out = {{"ph", "i"},   {"s", "t"},     {"pid", kProcess},
+  Json out = {{"ph", "i"},   {"s", "t"},     {"pid", kProcess},
               {"tid", kHub}, {"name", name}, {"ts", microseconds(static_cast<double>(event.ms))}};
   if (!event.detail.empty()) out["args"] = {{"detail", event.detail}};
   return out;
@@ -167,10 +167,10 @@ json mark(const reply::JobEvent& event) {
 
 }  // namespace
 
-json trace_of(const reply::JobDetails& job) {
+Json trace_of(const reply::JobDetails& job) {
   Tracks tracks(job);
   const std::string id = job.job;
-  json events = json::array();
+  Json events = Json::array();
   events.push_back({{"ph", "M"},
                     {"pid", kProcess},
                     {"name", "process_name"},
