@@ -25,7 +25,7 @@ export function Panel({title, onClose, children}: {title: string; onClose(): voi
 }
 
 /** Reports the failure of an action whose panel has been closed. */
-export const LateFailure = createContext((_message: string) => {});
+export const LateFailure = createContext<(message: string) => void>(() => {});
 
 function Refusal({reason}: {reason: Error}) {
   const gateway = `${location.protocol}//${location.hostname}:${GATEWAY_PORT}`;

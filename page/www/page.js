@@ -1448,7 +1448,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       children
     ] });
   }
-  var LateFailure = Q((_message) => {
+  var LateFailure = Q(() => {
   });
   function Refusal({ reason }) {
     const gateway = `${location.protocol}//${location.hostname}:${GATEWAY_PORT}`;
