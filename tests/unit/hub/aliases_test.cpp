@@ -36,6 +36,19 @@ TEST(HubAliases, TellNeitherModelsNorJobsAndAreUnderstoodWhenTheyComeBack) {
   EXPECT_EQ(beat.loaded.front().text, "faces@0badcafe/v02");
 }
 
+TEST(HubAliases, HideANetworkInTheSameWayWhereverItIsNamed) {
+  const Digest network = digest_of("weights");
+  const auto hidden = [&] {
+    protocol::Assign assign{1, {}, 0, {network}};
+    assign.partitions.emplace_back().network = network;
+    protocol::Message message = assign;
+    Aliases("key").hide(message);
+    return std::get<protocol::Assign>(message);
+  };
+  EXPECT_NE(hidden().networks.at(0), network);
+  EXPECT_EQ(hidden().networks.at(0), hidden().partitions.at(0).network);
+}
+
 TEST(HubAliases, AreTheSameWhenTheHubHasStartedAnew) {
   Aliases before("key");
   protocol::TaskKey told = before.hidden(kTask);

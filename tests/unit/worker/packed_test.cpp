@@ -52,7 +52,7 @@ class WorkerPacked : public ::testing::Test {
                     cache_->files_folder() / file.digest.hex(),
                     fs::copy_options::overwrite_existing);
     }
-    EXPECT_TRUE(cache_->keep(load_.partition.files));
+    EXPECT_TRUE(cache_->keep(load_.partition.files, {{Digest(), {}}}));
   }
   fs::path weights() {
     for (const auto& file : load_.partition.files) {
@@ -205,7 +205,8 @@ TEST_F(WorkerPacked, KeepNobodyFromComputingWhenTheyCannotBeWritten) {
 TEST_F(WorkerPacked, GoFirstWhereTheCacheIsTooSmall) {
   const auto expected = answer();
   start(1);
-  EXPECT_FALSE(cache_->keep(load_.partition.files)) << "assigned ones alone are above it";
+  EXPECT_FALSE(cache_->keep(load_.partition.files, {{Digest(), {}}}))
+      << "assigned ones alone are above it";
   EXPECT_TRUE(packed().empty());
   EXPECT_EQ(answer(), expected) << "used while it is there, deleted or not";
   EXPECT_TRUE(packed().empty());
