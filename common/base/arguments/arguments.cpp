@@ -224,7 +224,8 @@ Option Arguments::option(const Word& word,
 }
 
 void Arguments::flag(const std::string& names, bool* place, const std::string& summary) const {
-  app_->add_flag(names, *place, summary);
+  // A command could not tell --fast=off from an absent flag.
+  app_->add_flag(names, *place, summary)->disable_flag_override();
 }
 
 Arguments Arguments::verb(const std::string& name, const std::string& summary) const {

@@ -61,6 +61,13 @@ TEST(Arguments, values_arrive_at_their_places) {
   EXPECT_THAT(images, ElementsAre("a.jpg", "b.jpg"));
 }
 
+TEST(Arguments, AFlagCannotBeTurnedOffByAValue) {
+  bool quick = false;
+  const Arguments arguments("A test");
+  arguments.flag("--quick", &quick, "Be quick");
+  EXPECT_EQ(parse(arguments, {"--quick=off"}), 2);
+}
+
 TEST(Arguments, one_at_a_time_leaves_the_next_word_to_others) {
   std::vector<std::string> inputs;
   std::string model;
