@@ -483,10 +483,15 @@ def bursts():
     return table(["", "Measured"], body) + sources("bursts")
 
 
+def closed():
+    header, _, *body = ([name, *cells] for name, cells in script_rows("closed").items())
+    return table(header, body) + sources("closed")
+
+
 BLOCKS = {block.__name__: block for block in (
     headline, cameras, regions, estimates, accuracy, recovery, memory, footprint, hybrid,
     tile_speedups, tiles, tile_baseline, end_edge, cuts, profile, ncnn, accelerators,
-    camera_memory, split, folder, power_cuts, bursts, wear, resume, changing)}
+    camera_memory, split, folder, power_cuts, bursts, closed, wear, resume, changing)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
