@@ -63,8 +63,9 @@ export function rowsOf(days: CountedDay[], {since, until, by}: Span, {name, labe
   return [...rows].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, row]) => row);
 }
 
-// A spreadsheet would read a name such as "=A1" as a formula, and "1-2" as a date.
-const cell = (text: string) => `"${/^\p{L}/u.test(text) ? '' : "'"}${text.replaceAll('"', '""')}"`;
+// A spreadsheet would read a name such as "=A1" as a formula, "1-2" or "May 5" as a date, and "TRUE" as a truth value.
+const VALUE = /^(\P{L}|(true|false) *$|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[ ,./-]*\d|$)/iu;
+const cell = (text: string) => `"${VALUE.test(text) ? "'" : ''}${text.replaceAll('"', '""')}"`;
 
 /** It is the same as that of `hyps get counts -o csv`. */
 export const csvOf = (rows: Row[]) => `\ufefftime,camera,line,label,direction,count\r\n${

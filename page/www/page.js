@@ -1373,7 +1373,8 @@
     }
     return [...rows].sort(([a4], [b]) => a4 < b ? -1 : 1).map(([, row]) => row);
   }
-  var cell = (text) => `"${/^\p{L}/u.test(text) ? "" : "'"}${text.replaceAll('"', '""')}"`;
+  var VALUE = /^(\P{L}|(true|false) *$|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[ ,./-]*\d|$)/iu;
+  var cell = (text) => `"${VALUE.test(text) ? "'" : ""}${text.replaceAll('"', '""')}"`;
   var csvOf = (rows) => `\uFEFFtime,camera,line,label,direction,count\r
 ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2, ...[camera, line, label, direction].map(cell), count].join()}\r
 `).join("")}`;

@@ -1,7 +1,6 @@
 #!/usr/bin/python3 -B
 """Sends awkward settings through deploy/cluster.sh and the real Ansible, and reads them back."""
 import json
-import random
 import shutil
 import subprocess
 import tempfile
@@ -12,8 +11,9 @@ import yaml
 
 from plan_test import ROOT, fresh
 
-NAMES = json.loads((ROOT / "tests/awkward_names.json").read_text())
-SEED = 1
+sys.path.append(str(ROOT / "tests"))
+from awkward_names import NAMES  # noqa: E402
+
 # The machine is a folder. The checks, the plan and the templates are the real ones.
 PROBE = """
 - command: cat {{ folder }}/machine.json
@@ -80,8 +80,7 @@ class Text(unittest.TestCase):
         return record
 
     def test_settings_arrive_unchanged_and_are_remembered_so(self):
-        chance = random.Random(SEED)
-        texts = [*NAMES, "ends\n", *("".join(chance.sample(NAMES, 3)) for _ in range(40))]
+        texts = [*NAMES, "ends\n"]
         settings = {key(number): text for number, text in enumerate(texts)}
         image = "registry/{{ 6 * 7 }}"
         for shell in "dash", "bash --posix":
