@@ -193,7 +193,8 @@ class Upgrade(unittest.TestCase):
         self.assertEqual((status["release"], status["workers_online"]), (VERSION, len(HOSTS)))
         self.assertEqual((status["jobs_waiting"], status["jobs_failed"]), (0, 0))
         # This would notice a job whose event was missed.
-        self.assertEqual(status["jobs_done"], len(client.results) + jobs_before)
+        self.assertEqual(status["jobs_done"], len(client.results) + jobs_before,
+                         (jobs_before, list(client.results.values())[-3:], status))
         self.assertIn("the key early", report)
         missed = set(client.results) - waiting
         wait_until(lambda: missed.difference_update(self.absent_subscriber(

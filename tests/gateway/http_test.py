@@ -123,7 +123,8 @@ class Http(unittest.TestCase):
         for text in "", "[]", '{"inputs": [7]}', "[" * 100000 + "]" * 100000:
             self.fails(400, "not a KServe", "/v2/models/two/infer", text)
         self.fails(400, "nested too deeply", "/v2/models/two/infer", "[" * 500000)
-        self.fails(400, "too many values; send binary", "/v2/models/two/infer", "[" + "0," * (7 << 20))
+        self.fails(400, "too many values; send binary", "/v2/models/two/infer",
+                   "[" + "0," * (7 << 20))
         self.fails(400, "not a KServe", "/v2/models/two/infer", "\n" * (14 << 20) + "x")
         self.fails(400, "is too long", *request(name='\\",' * (1 << 20)))
         status = Path(f"/proc/{site.processes['gateway'].pid}/status").read_text()

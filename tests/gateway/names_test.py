@@ -88,7 +88,8 @@ class Names(unittest.TestCase):
     def test_a_printed_command(self):
         for name in FILE_NAMES:
             folder = f"parts{name}"
-            command = self.printed("partition", "det.onnx", "-o", folder).rpartition("run it with: ")[2]
+            text = self.printed("partition", "det.onnx", "-o", folder)
+            command = text.rpartition("run it with: ")[2]
             words = subprocess.check_output(["bash", "-c", r"printf '%s\0' " + command],
                                             cwd=self.site.home).decode().split("\0")
             self.assertEqual(words, ["hyps", "run", folder, "--input", "IMAGE", ""])

@@ -114,7 +114,8 @@ class Update(unittest.TestCase):
         self.assertIn("is missing here", self.deploy(moved, code=4))
         other = self.copy("traffic", "c/net", [".onnx"])
         self.assertIn("describes another file", self.deploy(other, "--name", "net", code=4))
-        self.assertIn("dropping --labels", self.deploy(self.copy("traffic", "c/net"), "--name", "net"))
+        self.assertIn("dropping --labels",
+                      self.deploy(self.copy("traffic", "c/net"), "--name", "net"))
 
     def cached(self, worker):
         """The inodes of the worker's files of weights, by name."""
