@@ -15,7 +15,7 @@ jobs:
     # The tests boot machines and start their own container engine, which needs a real file system.
     # With cgroup v2, that engine can limit memory only in the host's cgroup namespace.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --cgroupns=host
       volumes: [/tmp, /var/tmp]
     env:
