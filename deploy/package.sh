@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the Debian package of hyps, and the image hyps:ARCH with ffmpeg and etcd as an archive for `docker load`.
-# The PC needs Linux on x86-64 or arm64 and Python 3.9, but no root, container engine or emulator.
+# The PC needs Linux on x86-64 or arm64 and Python 3.11, but no root, container engine or emulator.
 #
 #   deploy/package.sh [arm64|amd64] [12|13]     by default for a Raspberry Pi (arm64) with Debian 12
 #   IMAGE=yes …                                 builds the image too; this is the default if Docker runs here
@@ -23,8 +23,8 @@ case "$(uname -s) $(uname -m)" in
     "'IMAGE=yes deploy/package.sh arm64 13' on such a machine or in a virtual one, and pass its archive to" \
     "'deploy/cluster.sh up --image FILE'" ;;
 esac
-python3 -c 'import lzma, ssl, sys; sys.exit(sys.version_info < (3, 9))' 2>/dev/null ||
-  fail "building needs Python 3.9 or later with lzma and ssl; install your system's package python3"
+python3 -c 'import lzma, ssl, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null ||
+  fail "building needs Python 3.11 or later with lzma and ssl; install your system's package python3"
 [[ ${1:-} != --check ]] || exit 0
 
 target=${1:-arm64}

@@ -44,7 +44,8 @@ def build(commit, folder):
     unity = [f"-DCMAKE_PROJECT_INCLUDE={UNITY}"] if commit == LISTED["0.1.0"] else []
     # -O1 compiles sooner. Without -w, a newer compiler's warnings would be errors.
     run("cmake", "-S", source, "--preset", "release", "-DHYPS_TESTS=OFF", "-DHYPS_BENCH=OFF",
-        "-DCMAKE_CXX_FLAGS_RELEASE=-O1 -DNDEBUG -w", *unity)
+        "-DCMAKE_CXX_FLAGS_RELEASE=-O1 -DNDEBUG -w", *unity,
+        "-DCMAKE_CXX_COMPILER=/usr/bin/g++")  # The releases were written for Debian's compiler.
     run("cmake", "--build", source / "build/release")
     install(source / "build/release/bin", folder)
     shutil.rmtree(source)

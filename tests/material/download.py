@@ -72,7 +72,7 @@ def derive(folder):
         for problem, *command in (
                 ("cannot create a virtual environment; install python3-venv",
                  sys.executable, "-m", "venv", venv),
-                ("cannot install requirements.txt, which needs PyPI and Python 3.11 or later",
+                ("cannot install requirements.txt, which needs PyPI and Python 3.14",
                  python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check",
                  "--no-compile", "--only-binary", ":all:", "-r", HERE / "requirements.txt"),
                 ("derive.py failed", python, "-B", HERE / "derive.py", folder)):
