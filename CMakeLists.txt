@@ -1,9 +1,11 @@
-cmake_minimum_required(VERSION 3.25)
+# The packages and images for Raspberry Pis are built with the CMake and g++ of Debian 12 and 13.
+cmake_minimum_required(VERSION 3.25...4.4)
 project(hyps VERSION 0.8.0 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(HYPS_SANITIZE "" CACHE STRING "Sanitizers to build with, as in -fsanitize=")
 option(HYPS_SANITIZE_TESTS "Build the tests with them too, not only what is tested" ON)

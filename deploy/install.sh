@@ -34,16 +34,14 @@ case $system$release in
       libpng16-16t64 libzip5 libspdlog1.15 libfmt10 libyaml-cpp0.8 libutf8proc3
       libheif-plugin-libde265 libssl3t64 libcurl4t64
     )
-    openmp=libomp-19-dev
-    test_versioned=(libclang-rt-19-dev docker-cli)
+    test_versioned=(docker-cli)
     ;;
   *)
     versioned=(
       librocksdb7.8 libdnnl2 libxnnpack0 libonnx1 libprotobuf32
       libpng16-16 libzip4 libspdlog1.10 libfmt9 libyaml-cpp0.7 libssl3 libutf8proc2 libcurl4
     )
-    openmp=libomp-14-dev
-    test_versioned=(libclang-rt-14-dev)
+    test_versioned=()
     ;;
 esac
 run=(
@@ -66,16 +64,16 @@ build=(
   prometheus-cpp-dev libboost-dev libzmq3-dev libcurl4-openssl-dev
   libgtest-dev libgmock-dev
 )
-dev=(clang lld)
+dev=(clang-22 lld)
 basic_test=(
-  libonnx-testdata python3-onnx python3-numpy python3-pil python3-paho-mqtt procps patch openssl "$openmp"
+  libonnx-testdata python3-onnx python3-numpy python3-pil python3-paho-mqtt procps patch openssl libomp-22-dev
 )
 test=(
   python3-kubernetes systemd systemd-container
   docker.io docker-compose mmdebstrap
   iproute2 iptables clang-format chromium-headless-shell
   python3-zmq mypy flake8 man-db prometheus
-  clang-tidy-22 shellcheck qemu-user-static binfmt-support arch-test
+  clang-tidy-22 libclang-rt-22-dev shellcheck qemu-user-static binfmt-support arch-test
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2
   etcd-server keepalived strace e2fsprogs python3-venv zstd
   ansible-core ansible-lint openssh-client dpkg-dev gnupg gpgv

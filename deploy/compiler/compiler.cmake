@@ -9,13 +9,11 @@ endif()
 set_property(GLOBAL PROPERTY JOB_POOLS compiling=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compiling)
 
-# Only the clang of Debian 12 or 13 is used, because other versions have other warnings.
+# Debian 12 and 13 both have this version. Others have other warnings, and older ones cannot read g++ 16's library.
 set(clang "")
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT CMAKE_CROSSCOMPILING)
-  execute_process(COMMAND clang++ -dumpversion OUTPUT_VARIABLE version ERROR_QUIET)
-  if(version MATCHES "^(14|19)\\.")
-    set(clang clang++)
-  endif()
+find_program(HYPS_CLANG clang++-22)
+if(HYPS_CLANG AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT CMAKE_CROSSCOMPILING)
+  set(clang clang++-22)
 endif()
 
 # The warning options give -Wconversion the meaning that it has in g++.

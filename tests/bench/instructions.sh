@@ -35,7 +35,7 @@ deploy/cross/inside.sh build/sysroot-arm64-13 arm64 "
   cmake --preset release -B $build -DHYPS_TESTS=OFF >/dev/null
   cmake --build $build --target bench_instructions
   aarch64-linux-gnu-g++ --sysroot=build/sysroot-arm64-13 -O2 -o $build/bin/onnxruntime tests/bench/instructions/onnxruntime.cpp" >&2
-c++ -std=c++20 -O2 -shared -fPIC -o $build/trace.so tests/bench/instructions/trace.cpp
+c++ -std=c++23 -O2 -shared -fPIC -o $build/trace.so tests/bench/instructions/trace.cpp
 if [[ -n $python && ! -d $python/site/ncnn ]]; then
   deploy/cross/debian.py unpack 13 "$python" --architecture arm64 python3.13 >&2
   python3 -m pip install --quiet --no-deps --target "$python/site" --python-version 3.13 \

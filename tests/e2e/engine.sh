@@ -74,6 +74,7 @@ build_image() {
   for program in hyps hyps-broker.so hyps-gateway hyps-hub hyps-manager hyps-voter hyps-worker; do
     strip -o "$work/programs/$program" "$programs/$program"
   done
+  strip -o "$work/programs/libstdc++.so.6" "$(c++ -print-file-name=libstdc++.so.6)"
   "${build[@]}" -f "$root/docker/Dockerfile.prebuilt" --build-arg "RUNTIME=$name-runtime" -t "$name" \
     "$work/programs" >"$log" 2>&1 || build_failed "$log"
 }

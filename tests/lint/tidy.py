@@ -46,7 +46,7 @@ def output_of(*command: str) -> str:
 VERSION = [line for line in output_of(TIDY, "--version").splitlines() if "version" in line]
 CHECKS = output_of(TIDY, "--list-checks").split()[2:]
 # OpenMP and libFuzzer are installed only for the compiler.
-HEADERS = output_of("clang", "-print-resource-dir").strip() + "/include"
+HEADERS = output_of("clang-22", "-print-resource-dir").strip() + "/include"
 COMMANDS = {entry["file"]: shlex.split(entry["command"])
             for entry in json.loads((BUILD / "compile_commands.json").read_text())}
 

@@ -33,7 +33,7 @@ class Tidy(unittest.TestCase):
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(code + "\n")
         (root / "compile_commands.json").write_text(json.dumps(
-            [{"file": str(root / "any.cpp"), "command": f"c++ -I{root} -std=c++20 -o x"}]))
+            [{"file": str(root / "any.cpp"), "command": f"c++ -I{root} -std=c++23 -o x"}]))
         return subprocess.run([ROOT / "tests/lint/tidy.py", root, *files], cwd=root, text=True,
                               env={**os.environ, "XDG_CACHE_HOME": str(root)}, capture_output=True)
 

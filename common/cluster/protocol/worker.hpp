@@ -87,12 +87,12 @@ struct WeightFault {
 // its own, at most once (bus::Pulse). It renews the leases of the tasks it lists.
 struct Heartbeat {
   std::uint64_t incarnation = 0;
-  std::vector<TaskKey> tasks;         // accepted and unfinished: receiving, waiting, computing,
-                                      // or done and not yet acknowledged by Forget
-  std::vector<PartitionName> loaded;  // "<plan>/<partition>", resident now
-  std::uint64_t resident_bytes = 0;   // of loaded partitions
-  std::string problem;                // why it cannot do its work; empty: all is well
-  std::uint64_t arriving_rate = 0;    // bytes/s that its link brings; 0: not told
+  std::vector<TaskKey> tasks = {};  // accepted and unfinished: receiving, waiting, computing,
+                                    // or done and not yet acknowledged by Forget
+  std::vector<PartitionName> loaded = {};  // "<plan>/<partition>", resident now
+  std::uint64_t resident_bytes = 0;        // of loaded partitions
+  std::string problem = {};                // why it cannot do its work; empty: all is well
+  std::uint64_t arriving_rate = 0;         // bytes/s that its link brings; 0: not told
   // The hub reads these two only on the main connection.
   std::vector<WorkerProblem> problems = {};
   WeightFault fault = {};  // Several heartbeats repeat it, because any may be lost.

@@ -80,7 +80,7 @@ std::vector<TimelineEvent> stored_events(const Task& task) {
 }  // namespace
 
 Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
-                     Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting,
+                     Delivery& delivery, Attempts& attempts, Voting& voting,
                      Accelerators& accelerators, SecondTries& second_tries)
     : Rules(state),
       jobs_(state.jobs),
@@ -92,7 +92,6 @@ Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecy
       publisher_(publisher),
       lifecycle_(lifecycle),
       delivery_(delivery),
-      replicas_(replicas),
       attempts_(attempts),
       voting_(voting),
       accelerators_(accelerators),

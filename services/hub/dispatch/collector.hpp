@@ -10,8 +10,8 @@ namespace hyps::hub {
 class Collector : Rules {
  public:
   Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
-            Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting,
-            Accelerators& accelerators, SecondTries& second_tries);
+            Delivery& delivery, Attempts& attempts, Voting& voting, Accelerators& accelerators,
+            SecondTries& second_tries);
 
   void on_task_done(const WorkerId& worker, const protocol::TaskDone& done);
   void on_verdict(const protocol::Verdict& verdict);
@@ -37,7 +37,6 @@ class Collector : Rules {
   Publisher& publisher_;
   Lifecycle& lifecycle_;
   Delivery& delivery_;
-  Replicas& replicas_;
   Attempts& attempts_;
   Voting& voting_;
   Accelerators& accelerators_;

@@ -46,8 +46,8 @@ struct JobPath {
   Accelerators accelerators{state, lifecycle, intake, attempts};
   Membership membership{state, delivery, attempts};
   Dispatcher dispatcher{state, lifecycle, delivery, attempts, voting};
-  Collector collector{state,    store,    publisher, lifecycle,    delivery,
-                      replicas, attempts, voting,    accelerators, second_tries};
+  Collector collector{state,    store,  publisher,    lifecycle,   delivery,
+                      attempts, voting, accelerators, second_tries};
 };
 
 // The constructor, step() and settle() throw InvariantViolation. The core is then unusable.

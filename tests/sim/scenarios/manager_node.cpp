@@ -62,6 +62,8 @@ void ManagerNode::prepare(const manager::PrepareModel& order) {
   site_.evaluations += replaces ? 1 : 0;
   const auto chosen = manager::choose_plan(*site_.graphs.at(order.model), /*has_picture=*/false,
                                            {.model = order.model,
+                                            .files = {},
+                                            .bundles = {},
                                             .wanted_plan_json = order.wanted_plan_json,
                                             .wanted_objective = order.wanted_objective,
                                             .devices = order.devices,

@@ -107,11 +107,12 @@ TEST_F(LongQueue, ParkedJobsCanBeCancelled) {
 TEST_F(LongQueue, TheBacklogOfAnEarlierReleaseIsParkedBeforeItIsRead) {
   w.crash_hub();
   for (std::uint64_t number = 1; number <= 2200; ++number) {
-    ParkedJob job{{{.id = JobId(std::to_string(number)),
-                    .model = kNet,
-                    .state = JobState::waiting,
-                    .sequence = number}},
-                  5};
+    JobSummary summary;
+    summary.id = JobId(std::to_string(number));
+    summary.model = kNet;
+    summary.state = JobState::waiting;
+    summary.sequence = number;
+    ParkedJob job{{summary}, 5};
     DiskLane unused;
     store::Batch batch;
     unpark(job, unused, batch);

@@ -96,8 +96,9 @@ class Product {
     if (kernel_.alpha != 1 && !constant_) return false;
     const bool flat = y_shape_.size() == 2;
     const auto columns = y_shape_.back();
+    const cnn::Shape a_shape = dims_of(a_);
     const auto flops = 2.0 * static_cast<double>(cnn::element_count(y_shape_)) *
-                       static_cast<double>(dims_of(a_).back());
+                       static_cast<double>(a_shape.at(a_shape.size() - 1));
     const auto ranges = flat ? split(columns, 16, flops) : std::vector<cnn::Range>{{0, columns}};
     std::vector<dnnl::matmul::primitive_desc> forms;
     for (const auto& range : ranges) {
