@@ -4,10 +4,10 @@
 #include <cmath>
 #include <utility>
 
-#include "services/hub/models/networks.hpp"
 #include "services/hub/scheduler/electorate.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
+#include "services/hub/workers/networks.hpp"
 
 namespace hyps::hub {
 
@@ -80,8 +80,9 @@ protocol::Assign work_of(const State& s, const Worker& worker) {
   return assign;
 }
 
+// A worker need not hear of a new network before it gets one of its partitions.
 bool same_work(const protocol::Assign& a, const protocol::Assign& b) {
-  return a.incarnation == b.incarnation && a.networks == b.networks &&
+  return a.incarnation == b.incarnation && std::ranges::includes(b.networks, a.networks) &&
          std::equal(a.partitions.begin(), a.partitions.end(), b.partitions.begin(),
                     b.partitions.end(), [](const auto& x, const auto& y) {
                       return x.plan == y.plan && x.partition == y.partition && x.epoch == y.epoch &&

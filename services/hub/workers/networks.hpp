@@ -1,4 +1,4 @@
-// Tells workers which of their cached files are still of use (README.md, "Files on workers").
+// Tells workers which of their cached files are still of use (../models/README.md).
 #pragma once
 
 #include "common/cluster/protocol/worker.hpp"

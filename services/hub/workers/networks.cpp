@@ -1,4 +1,4 @@
-#include "services/hub/models/networks.hpp"
+#include "services/hub/workers/networks.hpp"
 
 #include <set>
 #include <string>
