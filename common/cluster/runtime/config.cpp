@@ -176,8 +176,13 @@ bool Schema::is_secret(const std::string& key) const {
 
 Status Schema::load_yaml(const std::string& text, const std::string& where) {
   try {
-    const YAML::Node root = parse_yaml_document(with_plain_spaces(text));
-    if (root.IsNull()) return {};
+    const std::vector<YAML::Node> documents = parse_yaml_documents(with_plain_spaces(text));
+    const auto is_filled = [](const YAML::Node& document) { return !document.IsNull(); };
+    if (std::ranges::count_if(documents, is_filled) > 1)
+      return invalid(where + ": it has a second document; remove the line ---");
+    const auto filled = std::ranges::find_if(documents, is_filled);
+    if (filled == documents.end()) return {};
+    const YAML::Node& root = *filled;
     if (!root.IsMap())
       return Error{ErrorKind::invalid, where + ": write one `key: value` per line"};
     std::map<std::string, int> uses;

@@ -88,6 +88,13 @@ TEST(Config, text_that_is_no_map_of_values_is_refused_with_its_line) {
   EXPECT_FALSE(config.schema.load_yaml(std::string("\0\x01\xff", 3), "w.yaml").ok());
 }
 
+TEST(Config, SettingsInASecondDocumentAreNotIgnored) {
+  Config config;
+  EXPECT_TRUE(config.schema.load_yaml("---\nthreads: 4\n---\n", "w.yaml").ok());
+  EXPECT_THAT(error_of(config.schema.load_yaml("threads: 4\n---\nsafe: true\n", "w.yaml")),
+              HasSubstr("second document"));
+}
+
 TEST(Config, the_sample_loads_and_gives_the_defaults) {
   const std::string sample = Config().schema.sample();
   Config config;
