@@ -150,10 +150,11 @@ class Upgrade(unittest.TestCase):
 
     def check_upgrade(self, control_nodes, *options, is_interrupted=False):
         self.install_old_release(control_nodes)
+        # The stranger's HTTP request makes a job without durability, which a restart forgets.
+        jobs_before = ask(self.pis[0], "status")["jobs_done"]
         self.assertIn("MQTT with no password",
                       try_ports(self.stranger, self.pis[:1])[self.pis[0].address][str(PORT)])
         self.pis[0].ssh("hyps key add early")
-        jobs_before = ask(self.pis[0], "status")["jobs_done"]
         self.assertEqual(self.absent_subscriber(), set())
         client = self.enterContext(Client(self.pis[:control_nodes]))
         for _ in range(WAITING_JOBS):
@@ -193,8 +194,7 @@ class Upgrade(unittest.TestCase):
         self.assertEqual((status["release"], status["workers_online"]), (VERSION, len(HOSTS)))
         self.assertEqual((status["jobs_waiting"], status["jobs_failed"]), (0, 0))
         # This would notice a job whose event was missed.
-        self.assertEqual(status["jobs_done"], len(client.results) + jobs_before,
-                         (jobs_before, list(client.results.values())[-3:], status))
+        self.assertEqual(status["jobs_done"], len(client.results) + jobs_before)
         self.assertIn("the key early", report)
         missed = set(client.results) - waiting
         wait_until(lambda: missed.difference_update(self.absent_subscriber(
