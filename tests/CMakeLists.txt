@@ -51,7 +51,7 @@ function(hyps_test_programs kind)
         target_compile_options(${program} PRIVATE ${clang_light_options})
       endif()
       set_target_properties(${program} PROPERTIES UNITY_BUILD_BATCH_SIZE 10) # clang optimises many at once slowly
-    else()
+    elseif(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
       target_precompile_headers(${program} REUSE_FROM hyps_test_client)
     endif()
     # The longest test begins first: none should be running alone at the end.

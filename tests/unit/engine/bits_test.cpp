@@ -42,6 +42,8 @@ TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
       {"avx2" + same + "GenuineIntel 6 85 r12", "b84e0b0f530b4fae9cd6633f339a52d4"},
       {"avx512_core" + same + "GenuineIntel 6 85 r12", "59cac0e9171b52a089f125ed0893f592"},
       {"sse41" + same + "GenuineIntel 6 85 r12", "e9c019a6b57f3500ad5efeb7be9e2988"},
+      {"avx2 oneDNN 2.6.3 cc 16.2.0 libc 2.36 cpu AuthenticAMD 25 1 r12",
+       "b84e0b0f530b4fae9cd6633f339a52d4"},
       // tests/arm_digests.sh produces these under emulation.
       {pi + "0xd08 r12", "da03ef6af31942cbb38d59ab736f638b"},
       {pi + "0xd0b r12", "da03ef6af31942cbb38d59ab736f638b"},
