@@ -72,7 +72,7 @@ test=(
   python3-kubernetes systemd systemd-container
   docker.io docker-compose mmdebstrap
   iproute2 iptables clang-format chromium-headless-shell
-  python3-zmq mypy flake8 man-db prometheus
+  python3-yaml python3-zmq mypy flake8 man-db prometheus
   clang-tidy-22 libclang-rt-22-dev shellcheck qemu-user-static binfmt-support arch-test
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2
   etcd-server keepalived strace e2fsprogs python3-venv zstd

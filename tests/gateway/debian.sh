@@ -9,7 +9,7 @@ release=${1:-13}
 root=build/root-gateway-$release
 build=build/gateway-$release
 packages=(ffmpeg mount mosquitto mosquitto-clients curl openssl procps prometheus gir1.2-gst-rtsp-server-1.0
-  gstreamer1.0-plugins-good python3-{gi,jinja2,onnx,paho-mqtt,pil,zmq})
+  gstreamer1.0-plugins-good python3-{gi,jinja2,onnx,paho-mqtt,pil,yaml,zmq})
 
 if [[ ! -e $root ]]; then
   # The libraries' names differ between the releases, and their headers depend on them.

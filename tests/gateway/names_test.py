@@ -16,6 +16,7 @@ import yaml
 from installation import ROOT, Installation, jpeg, save_model
 from notifications_test import start_service
 from onnx.helper import make_node
+from PIL import Image
 
 sys.path.append(str(ROOT / "tests"))
 from awkward_names import NAMES  # noqa: E402
@@ -34,15 +35,20 @@ def text_of_cell(cell):
 
 
 def save_detector_of(path, labels):
-    """Finds one object of each label in a bright image."""
+    """Finds an object with the Nth label in an image whose pixels have the value N."""
     boxes = np.zeros((1, 4 + len(labels), 336))
-    for at in range(len(labels)):
-        boxes[0, :4, at] = 8 + at % 10 * 12, 8 + at // 10 * 12, 8, 8
-        boxes[0, 4 + at, at] = 0.75
+    boxes[0, :4] = 32
+    boxes[0, 4:] = 0.75 * np.eye(len(labels), 336)
     nodes = [make_node("ReduceMean", ["images"], ["mean"], axes=[1, 2, 3], keepdims=0),
-             make_node("Mul", ["boxes", "mean"], ["output0"])]
+             make_node("Mul", ["mean", "white"], ["value"]),
+             make_node("Sub", ["value", "numbers"], ["offset"]),
+             make_node("Abs", ["offset"], ["distance"]),
+             make_node("Sub", ["one", "distance"], ["nearness"]),
+             make_node("Relu", ["nearness"], ["gate"]),
+             make_node("Mul", ["boxes", "gate"], ["output0"])]
+    weights = {"boxes": boxes, "white": [255], "one": [1], "numbers": np.arange(336)}
     save_model(path, nodes, [("images", 1, [1, 3, 128, 128])], [("output0", 1, boxes.shape)],
-               {"boxes": boxes}, task="detect", names=dict(enumerate(labels)))
+               weights, task="detect", names=dict(enumerate(labels)))
 
 
 class Names(unittest.TestCase):
@@ -75,14 +81,16 @@ class Names(unittest.TestCase):
 
         for _ in "first", "resumed":
             self.printed("infer", "photos", "--model", "det", "--save", "photos.csv")
-            self.assertCountEqual(self.column("photos.csv", "image"), paths * 2)
+            self.assertCountEqual(self.column("photos.csv", "image"), paths)
 
     def test_labels_in_a_csv_file(self):
         labels = [name for name in NAMES if name == name.strip() and not controls_in(name)]
         save_detector_of(self.site.home / "labelled.onnx", labels)
-        (self.site.home / "one.jpg").write_bytes(jpeg())
+        (self.site.home / "greys").mkdir()
+        for value in range(len(labels)):
+            Image.new("L", (128, 128), value).save(self.site.home / f"greys/{value}.png")
         self.printed("deploy", "labelled.onnx")
-        self.printed("infer", "one.jpg", "--model", "labelled", "--save", "labels.csv")
+        self.printed("infer", "greys", "--model", "labelled", "--save", "labels.csv")
         self.assertCountEqual(self.column("labels.csv", "label"), labels)
 
     def test_a_printed_command(self):

@@ -38,7 +38,7 @@ COMMANDS = {
     "get output": "JOB --dir ME", "describe worker": "w1", "describe model": "det",
     "describe job": "JOB", "watch": "", "status": "",
     "logs": "JOB", "infer": "in.jpg --model det",
-    "replay": "JOB", "cancel": "--model idle", "drain": "w1 --undo", "backup": "ME",
+    "replay": "JOB", "cancel": "--model idle", "drain": "w1 --undo", "backup": "b-ME",
     "plan": "det.onnx --cluster", "profile": "--worker w1 --probes 30 --threads 1 --dir profiles",
     "deploy": "det.onnx --name m-ME", "remove": ("m-ME", "deploy det.onnx --name m-ME"),
     "camera add": "c-ME URL --model det --no-wait",

@@ -11,6 +11,7 @@ import subprocess
 import unittest
 import warnings
 
+import yaml
 from installation import Installation, eventually, jpeg
 from notifications_test import Service, start_service
 from PIL import Image
@@ -128,7 +129,8 @@ class Certificates(unittest.TestCase):
         return self.camera("add", url, *words, code=code)
 
     def assert_pinned(self, pin):
-        self.assertIn(f"certificate: {pin}\n", self.site.hyps("export"))
+        [camera] = yaml.safe_load(self.site.hyps("export"))["cameras"].values()
+        self.assertEqual(camera["certificate"], pin)
 
     def test_another_server_gets_no_request_until_the_user_accepts_it(self):
         site = self.site
