@@ -175,8 +175,8 @@ Result<CameraAdmin::Report> CameraAdmin::edit(const std::string& name, const Set
   if (draft) patch.changes[Patch::kCondition]["revision"] = draft->revision;
   if (!renames.lines.empty()) patch.changes[kRenamedLines] = renames.lines;
   HYPS_CHECK(patch_record(client, patch));
-  const auto counted = [](const auto& shapes, const char* noun) {
-    return fmt::format("{} {}{}", shapes.size(), noun, shapes.size() == 1 ? "" : "s");
+  const auto counted = [](const auto& all, const char* noun) {
+    return fmt::format("{} {}{}", all.size(), noun, all.size() == 1 ? "" : "s");
   };
   return Report{name + " has " + counted(camera.zones, "zone") + " and " +
                     counted(camera.lines, "line") +

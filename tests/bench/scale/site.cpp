@@ -88,6 +88,8 @@ struct Site::Hub {
   hub::Rounds rounds;
 };
 
+Site::~Site() = default;
+
 Site::Site(sim::Scheduler& clock, std::size_t most_workers, int pieces, char mark)
     : clock_(clock),
       pieces_(pieces),

@@ -79,6 +79,7 @@ class Site final : public bus::Outlet {
   // `pieces`: in so many partitions, besides reading and answering, models are cut here. `mark`:
   // a letter for the maps between them, which no other level has.
   Site(sim::Scheduler& clock, std::size_t most_workers, int pieces, char mark);
+  ~Site() override;
   void stop();  // all at once, and for good
 
   void add(std::unique_ptr<Member> member);
