@@ -34,7 +34,7 @@ void deploy_as_it_is(const bench::DeviceCluster& cluster, const std::filesystem:
       parse_json(cluster.hyps({"get", "partitions", "--model", kFollows, "-o", "json"}));
   for (const json& row : reply.is_array() ? reply : reply.at("partitions")) {
     for (auto& part : plan.partitions) {
-      if (part.name.text == row.at("partition")) part.worker = WorkerId(row.at("worker"));
+      if (row.at("partition") == part.name.text) part.worker = WorkerId(row.at("worker"));
     }
   }
   const auto file = folder / "plan.json";
