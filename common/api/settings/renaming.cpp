@@ -1,5 +1,7 @@
 #include "common/api/settings/renaming.hpp"
 
+#include <fmt/format.h>
+
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 
@@ -25,7 +27,7 @@ Result<NewNames> remaining_shapes(const auto& before, const auto& after, NewName
   std::set<std::string> taken;
   for (const auto& [old_name, name] : names) {
     if (!before.contains(old_name) || !after.contains(name) || !taken.insert(name).second)
-      return invalid(printable("'" + old_name + "' cannot be renamed to '" + name + "'"));
+      return invalid(printable(fmt::format("'{}' cannot be renamed to '{}'", old_name, name)));
   }
   for (const auto& [name, points] : before) {
     if (after.contains(name) && !taken.contains(name)) names.emplace(name, name);
