@@ -146,9 +146,8 @@ Result<Tensor> parse_npy(const Blob& file) {
 }
 
 std::string to_npy(const Tensor& tensor) {
-  // NumPy has a space before the brace. The command line tells its own files by the lack of it.
   std::string header = std::string("{'descr': ") + descr_of(tensor.type) +
-                       ", 'fortran_order': False, 'shape': " + shape_tuple(tensor.shape) + ",}";
+                       ", 'fortran_order': False, 'shape': " + shape_tuple(tensor.shape) + ", }";
   constexpr std::size_t kPreamble = 10;
   constexpr std::size_t kAlignment = 64;
   while ((kPreamble + header.size() + 1) % kAlignment != 0) header += ' ';

@@ -62,24 +62,36 @@ Result<cnn::Tensor> fetch(Client& client, const std::string& job, const reply::O
                                                output.name, job, data.size(), bytes)};
 }
 
-// NumPy puts a space after each comma of the header, and cnn::to_npy() leaves one out: before the
-// brace, or as in earlier releases, only between the extents.
+// NumPy's header has a space between the extents, and that of cnn::to_npy() has none.
 bool is_own_npy(std::string_view file) {
   constexpr std::size_t kMaxHeaderBytes = 256;
   const std::string_view head = file.substr(0, kMaxHeaderBytes);
-  const std::size_t begin = head.find(", 'fortran_order': False, 'shape': (");
-  const std::size_t shape = head.find('(', begin);
-  const std::size_t end = head.find('}', shape);
+  const std::size_t begin = head.find('(', head.find(", 'fortran_order': False, 'shape': ("));
+  const std::size_t end = head.find("), }", begin);
   if (!file.starts_with("\x93NUMPY") || end == head.npos) return false;
-  const std::string_view rest = head.substr(shape, end - shape);
-  return rest.ends_with("),") || (rest.ends_with(",), ") && std::ranges::count(rest, ',') > 2);
+  const std::string_view extents = head.substr(begin, end - begin);
+  return extents.find(' ') == extents.npos && std::ranges::count(extents, ',') >= 2;
 }
 
-Result<Texts> npy_files(const Texts& tensors, const std::filesystem::path& folder) {
-  Texts files = file_names(tensors);
-  for (std::string& file : files) {
-    file = folder / (file + ".npy");
-    HYPS_CHECK(check_derived_output(file, is_own_npy));
+// With fewer than two dimensions, the headers are alike. Such a file counts as an earlier output if
+// it has the tensor's shape, and another of these files is certainly one.
+template <typename Tensors>
+Result<Texts> npy_files(const Texts& stems, const Tensors& tensors,
+                        const std::filesystem::path& folder) {
+  Texts files = file_names(stems);
+  for (std::string& file : files) file = folder / (file + ".npy");
+  const bool is_written_before = std::ranges::any_of(files, [](const std::string& file) {
+    const auto content = map_file(file);
+    return content && is_own_npy(content->text());
+  });
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const auto is_own = [&](std::string_view content) {
+      if (is_own_npy(content)) return true;
+      if (!is_written_before || tensors[i].shape.size() >= 2) return false;
+      const auto old = cnn::parse_npy(Blob::copy_of(content));
+      return old && old->shape == tensors[i].shape;
+    };
+    HYPS_CHECK(check_derived_output(files[i], is_own));
   }
   return files;
 }
@@ -118,7 +130,7 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
   HYPS_CHECK(make_folder(folder));
   std::vector<std::string> tensors;
   for (const reply::Output& output : outputs) tensors.push_back(output.name);
-  HYPS_TRY(const Texts files, npy_files(tensors, folder));
+  HYPS_TRY(const Texts files, npy_files(tensors, outputs, folder));
   Table table({"OUTPUT", "TYPE", "SHAPE", "FILE"});
   Json written = Json::array();
   for (std::size_t i = 0; i < outputs.size(); ++i) {
@@ -145,7 +157,7 @@ Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& j
   HYPS_TRY(auto all, reply::list<reply::Checkpoint>(client, job));
   Texts stems;
   for (const reply::Checkpoint& one : all) stems.push_back(one.partition + "-" + one.tensor);
-  HYPS_TRY(const Texts files, folder.empty() ? Texts() : npy_files(stems, folder));
+  HYPS_TRY(const Texts files, folder.empty() ? Texts() : npy_files(stems, all, folder));
   for (std::size_t i = 0; !folder.empty() && i < all.size(); ++i) {
     reply::Checkpoint& one = all[i];
     if (!one.kept) continue;

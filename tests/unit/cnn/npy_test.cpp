@@ -46,7 +46,7 @@ TEST(Npy, WritesWhatNumpyWrites) {
   const std::string file = to_npy(iota({2, 3}));
   EXPECT_EQ(file.substr(0, 8), std::string("\x93NUMPY\x01\x00", 8));
   EXPECT_EQ((file.size() - 24) % 64, 0U);  // data begins at a multiple of 64
-  EXPECT_THAT(file, HasSubstr("{'descr': '<f4', 'fortran_order': False, 'shape': (2,3,),}"));
+  EXPECT_THAT(file, HasSubstr("{'descr': '<f4', 'fortran_order': False, 'shape': (2,3,), }"));
 }
 
 TEST(Npy, ReadsLaterVersionsAndNarrowsDoubles) {
