@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/algorithm/string/replace.hpp>
-#include <cctype>
 #include <nlohmann/json.hpp>
-#include <string_view>
 
 #include "common/base/json_text.hpp"
 #include "common/base/printable.hpp"
@@ -23,16 +21,23 @@ std::string yaml_quoted(const std::string& text) {
 }
 
 std::string yaml_text(const std::string& text) {
-  constexpr std::array kKeywords{"y", "n", "yes", "no", "on", "off", "true", "false", "null"};
-  const auto is_plain = [](unsigned char letter) {
-    return std::isalnum(letter) != 0 ||
-           std::string_view(" _./:@-").find(static_cast<char>(letter)) != std::string::npos;
-  };
-  const bool is_word = (std::isalpha(static_cast<unsigned char>(text[0])) != 0 || text[0] == '/') &&
-                       std::ranges::all_of(text, is_plain) && !text.ends_with(' ') &&
-                       !text.ends_with(':') && text.find(": ") == std::string::npos &&
-                       std::ranges::count(kKeywords, lower_case(text)) == 0;
-  return is_word ? text : yaml_quoted(text);
+  constexpr std::array kKeywords{"y",    "n",     "yes",  "no", "on", "off",
+                                 "true", "false", "null", "~",  "=",  "<<"};
+  constexpr auto kNone = std::string::npos;
+  const std::string lower = lower_case(text);
+  const auto has = [&](const char* part) { return text.find(part) != kNone; };
+  const bool is_points = has(",") && has(" ");
+  const bool may_be_number_or_date =
+      lower.find_first_of("0123456789+.") == 0 && !is_points &&
+      lower.find_first_not_of("0123456789abcdefinotxz_.,:+- ") == kNone;
+  const bool has_syntax = text.find_first_of("-?:,[]{}#&*!|>'%@` ") == 0 || has(": ") ||
+                          has(" #") || text.ends_with(' ') || text.ends_with(':');
+  std::string quoted = yaml_quoted(text);
+  const bool has_escape = quoted != '"' + text + '"';
+  if (text.empty() || has_escape || has_syntax || may_be_number_or_date ||
+      std::ranges::count(kKeywords, lower) > 0)
+    return quoted;
+  return text;
 }
 
 }  // namespace hyps

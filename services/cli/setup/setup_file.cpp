@@ -203,7 +203,9 @@ class SetupReader {
 
 // Every reader of YAML gives the result the setting's own type.
 std::string yaml_value(const Setting& row, const std::string& text) {
-  return row.holds<bool, int, double, tracking::Thresholds>() ? text : yaml_text(text);
+  const bool is_text = row.holds<std::string, Texts, std::set<std::string>>() ||
+                       text.find_first_not_of("0123456789.") != std::string::npos;
+  return is_text && !row.holds<bool, int, double, tracking::Thresholds>() ? yaml_text(text) : text;
 }
 
 // One entry of a mapping, whose own entries are the `lines`.
@@ -251,7 +253,11 @@ std::string model_lines(Deployed model) {
     const auto values = given.find(key);
     if (values == given.end()) continue;
     Texts written;
-    for (const std::string& text : values->second) written.push_back(yaml_value(row, text));
+    for (const std::string& text : values->second) {
+      const bool needs_quotes =
+          values->second.size() > 1 && text.find_first_of(",[]{}?") != std::string::npos;
+      written.push_back(needs_quotes ? yaml_quoted(text) : yaml_value(row, text));
+    }
     lines += written.size() == 1 ? fmt::format("{}: {}", key, written.front())
                                  : fmt::format("{}: [{}]", key, fmt::join(written, ", "));
     if (key == "file" && model.origin.fingerprint.empty()) {

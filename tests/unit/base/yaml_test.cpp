@@ -65,10 +65,11 @@ TEST(YamlReader, AgreesWithTheLibraryOnDamagedDocuments) {
   }
 }
 
-TEST(YamlText, QuotesAllButPlainWordsAndPaths) {
-  for (const char* text : {"Front door", "/models/a-1.onnx", "hf:owner/name", "rtsp://me@host:554"})
+TEST(YamlText, QuotesOnlyWhatAReaderWouldChange) {
+  for (const char* text : {"Front door", "/models/a-1.onnx", "hf:owner/name", "rtsp://me@host:554",
+                           "a,b", "${A}", "0.5,0 0.5,1"})
     EXPECT_EQ(yaml_text(text), text);
-  for (const std::string text : {"", "Yes", "007", "1:30", "~", "a: b", "a #b", "a,b", "end "})
+  for (const std::string text : {"", "Yes", "007", "1:30", "~", "a: b", "a #b", "1,5", "end "})
     EXPECT_EQ(yaml_text(text), '"' + text + '"');
   EXPECT_EQ(yaml_text("\x1b\x7f\u0085\u2028"), R"("\u001b\u007f\u0085\u2028")");
 }
