@@ -37,6 +37,14 @@ class Http(unittest.TestCase):
         raw.sendall(data)
         return raw
 
+    def admitted_connection(self):
+        """Returns nothing while the gateway still counts connections that have been closed."""
+        connection = self.enterContext(contextlib.closing(self.site.connect()))
+        connection.request("GET", "/v2")
+        reply = connection.getresponse()
+        reply.read()
+        return connection if reply.status == 200 else None
+
     def test_result_equals_that_of_mqtt_and_is_not_stored(self):
         site = self.site.start()
         published = site.subscribe("hyps/det/output")
@@ -183,12 +191,13 @@ class Http(unittest.TestCase):
             self.assertIn(b" 408 ", connection.recv(100))
 
     def test_overload_and_deadline(self):
-        site = self.site.start(max_requests=1, max_connections=8, deadline_ms=300)
+        site = self.site.start(max_requests=1, max_connections=8, deadline_ms=300,
+                               client_timeout_ms=60000)
         upload = self.open_socket(b"POST %s HTTP/1.1\r\nContent-Length: 9\r\n"
                                   b"Expect: 100-continue\r\n\r\n" % INFER.encode())
         self.assertIn(b" 100 ", upload.recv(100))
         self.fails(429, "in progress", INFER, jpeg())
-        idle = [upload] + [self.open_socket(b"") for _ in range(8)]
+        idle = [upload] + [eventually(self.admitted_connection) for _ in range(7)]
         self.fails(503, "all 8 connections", "/v2")
         for connection in idle:
             connection.close()
