@@ -89,6 +89,9 @@ class Overwriting(Base):
             self.assert_spares(name, npy(shape), "get", "output", job, "--dir", "c")
         command = "get", "checkpoints", job, "--save", "--dir", "d"
         self.assert_spares(site.json(*command)["checkpoints"][0]["file"], npy((3,)), *command)
+        other = site.json("infer", HEART, "--keep-outputs")[0]["job"]
+        site.hyps("get", "checkpoints", other, "--save", "--dir", "e")
+        site.hyps("get", "checkpoints", job, "--save", "--dir", "e")
 
     def test_videos(self):
         site = start(self.site)
