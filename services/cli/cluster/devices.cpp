@@ -1,5 +1,7 @@
 #include "services/cli/cluster/devices.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 
@@ -48,6 +50,26 @@ Status take_kept_profiles(Client& client, const cnn::Graph& graph,
     const auto profile = profile::profile_from_json(kept->dump());
     if (!profile) return profile.error().about("the profile of " + device.id.text);
     HYPS_TRY(device.taken, profile::taken_by(graph, *profile));
+  }
+  return {};
+}
+
+Status add_alike(std::size_t count, std::vector<planning::Device>& devices) {
+  const std::size_t present = devices.size();
+  if (count < present) {
+    return invalid(
+        fmt::format("the cluster already has {} workers; with --cluster, --workers is the total "
+                    "after adding some",
+                    present));
+  }
+  for (std::size_t number = 1; devices.size() < count; ++number) {
+    planning::Device added = devices[devices.size() % present];
+    added.id = WorkerId("new" + std::to_string(number));
+    if (std::ranges::count(devices, added.id, &planning::Device::id) > 0) continue;
+    added.machine.clear();
+    added.part_of_machine = 0;
+    added.slowdown = 1;
+    devices.push_back(std::move(added));
   }
   return {};
 }

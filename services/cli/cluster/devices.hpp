@@ -25,6 +25,10 @@ Result<std::vector<planning::Device>> planning_devices(Client& client, const std
 // The same without the profiles, which need the network.
 Result<std::vector<planning::Device>> planning_devices(Client& client, const std::string& model);
 
+// Adds devices until there are `count`. They resemble the present ones in turn, each on a machine
+// of its own. Errors: invalid, if there are more already.
+Status add_alike(std::size_t count, std::vector<planning::Device>& devices);
+
 // As if each device were the one of that profile (`hyps profile`).
 Status take_profile(const std::string& file, const cnn::Graph& graph,
                     std::vector<planning::Device>& devices);

@@ -194,6 +194,10 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   if (options.for_cluster) {
     HYPS_TRY(client, connect_client(cli, Milliseconds(5000)));
     HYPS_TRY(options.cut.devices, planning_devices(*client, model.name, model.graph));
+    if (options.cut.workers > 0) {
+      if (options.measure) return invalid("--measure needs real workers; omit --workers");
+      HYPS_CHECK(add_alike(static_cast<std::size_t>(options.cut.workers), options.cut.devices));
+    }
   }
   HYPS_TRY(options.cut.devices, devices_for(options.cut));
   if (options.link_mbit != 0) {
@@ -263,7 +267,9 @@ void add_plan(Cli& cli) {
   verb.option("model", &options->files.model, kModelHelp).required();
   add_options(verb, input_settings(options->files));
   add_options(verb, settings_of(options->cut));
-  verb.flag("--cluster", &options->for_cluster, "Plan for the workers that are online");
+  verb.flag(
+      "--cluster", &options->for_cluster,
+      "Plan for the workers that are online. --workers adds more like them, up to that total");
   verb.option("--link", &options->link_mbit,
               "Speed of every link in Mbit/s [100, or as measured with --cluster]");
   verb.option("--profile", &options->profile,
