@@ -63,8 +63,8 @@ TENSOR = json.dumps({"inputs": [{"name": "images", "datatype": "FP32", "shape": 
 # By the text that selects the route in the gateway's source. A body makes it a POST.
 ROUTES = {
     **{path: (path, None) for path in (
-        "/", "/index.html", "/licenses.txt", "/mqtt.js", "/page.js", "/v2/health/live",
-        "/v2/health/ready", "/v1/status/ping", "/v1/server/status/ping")},
+        "/", "/index.html", "/licenses.txt", "/mqtt.js", "/page.js", "/v1/health",
+        "/v2/health/live", "/v2/health/ready", "/v1/status/ping", "/v1/server/status/ping")},
     "GET/v1/status/updateavailable": ("/v1/status/updateavailable", None), "GET/v2": ("/v2", None),
     "+/v1/vision/custom/list": ("/v1/vision/custom/list", None),
     "POST/v1/vision/detection": ("/v1/vision/detection", FORM),
@@ -177,6 +177,8 @@ class Permissions(unittest.TestCase):
         retried = 503 if path == "/v2/health/ready" else None
         status, text = eventually(
             lambda: (reply := self.request(role, path, *rest))[0] != retried and reply)
+        if (path, status) == ("/v1/health", 503):  # Other rows leave the cluster degraded.
+            return True
         self.assertIn(status, (200, 401, 403), (path, role, text))
         return status == 200
 

@@ -34,7 +34,7 @@ hyps_system_test(failover_history failover 160 /usr/bin/python3 -B run.py
                  pause_leaders_broker fill_leaders_disk pause_leaders_etcd pause_leaders_voter stall_leaders_disk)
 hyps_gateway_tests(200 camera permissions recheck)
 hyps_gateway_tests(100 accelerator access closed dashboard events everyday http overload pipeline privacy redelivery secured)
-hyps_gateway_tests(50 children counts limits manager names notifications path ports sensor setup status versions windows zmq)
+hyps_gateway_tests(50 children counts limits manager monitor names notifications path ports sensor setup status versions windows zmq)
 
 set_tests_properties(released PROPERTIES TIMEOUT 1200)
 # These download packages.

@@ -1,8 +1,10 @@
 // hyps get: lists from the hub.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <memory>
 
+#include "common/api/admin/faults.hpp"
 #include "common/base/arguments/spelling.hpp"
 #include "common/base/units.hpp"
 #include "services/cli/cli.hpp"
@@ -85,11 +87,27 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
   return kOk;
 }
 
+Result<int> check_cluster(const Cli& cli) {
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(const Texts faults, ask_faults(*client, reply::kTimeout));
+  if (cli.json()) {
+    fmt::print("{}\n", indented(Json{{"healthy", faults.empty()}, {"faults", faults}}));
+  } else {
+    fmt::print("{}\n",
+               faults.empty() ? "the cluster is healthy" : fmt::to_string(fmt::join(faults, "\n")));
+  }
+  return faults.empty() ? kOk : kBadResult;
+}
+
 }  // namespace
 
 void add_status(Cli& cli) {
   const Arguments verb = cli.add_verb("status", "Show the state of the cluster", true);
-  cli.when_given(verb, [&cli] {
+  auto checks = std::make_shared<bool>(false);
+  verb.flag("--check", checks.get(),
+            "Print only what has failed, and end with exit code 1 if anything has");
+  cli.when_given(verb, [&cli, checks] {
+    if (*checks) return check_cluster(cli);
     GetOptions options;
     options.what = "status";
     return run(cli, options);

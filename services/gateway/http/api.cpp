@@ -1,7 +1,9 @@
 #include "services/gateway/http/api.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "common/api/admin/faults.hpp"
 #include "common/cluster/http/credentials.hpp"
 #include "common/cluster/http/origin.hpp"
 #include "common/cluster/http/websocket.hpp"
@@ -25,8 +27,9 @@ Error too_many_requests() {
 }
 
 bool is_health_check(const http::Request& request) {
-  return request.path == "/v2/health/live" || request.path == "/v2/health/ready" ||
-         request.path == "/v1/status/ping" || request.path == "/v1/server/status/ping";
+  return request.path == "/v1/health" || request.path == "/v2/health/live" ||
+         request.path == "/v2/health/ready" || request.path == "/v1/status/ping" ||
+         request.path == "/v1/server/status/ping";
 }
 
 http::Reply reply_for(const Error& error) {
@@ -112,9 +115,18 @@ http::Reply Api::check_health(const http::Request& request) {
   if (request.path == "/v2/health/live") return json_reply({{"live", true}});
   const bool is_ping = request.path.ends_with("/ping");
   const bool is_bare = options_.requires_key();
-  Status status = check_hub();
-  if (status && !is_ping) status = check_readiness();
-  if (!status) return is_bare ? error_reply(503, kHubIsOffline) : reply_for(status.error());
+  Result<Texts> faults = Texts();
+  if (const Status online = check_hub(); !online) {
+    faults = online.error();
+  } else if (!is_ping) {
+    faults = recent_faults();
+  }
+  if (!faults) return is_bare ? error_reply(503, kHubIsOffline) : reply_for(faults.error());
+  if (request.path == "/v1/health") {
+    if (faults->empty()) return json_reply({{"healthy", true}});
+    return error_reply(
+        503, is_bare ? "the cluster is degraded" : fmt::to_string(fmt::join(*faults, "; ")));
+  }
   if (!is_ping) return json_reply({{"ready", true}});
   return json_reply({{"success", true}, {"message", is_bare ? "hyps" : "hyps " HYPS_VERSION}});
 }
@@ -182,14 +194,15 @@ Result<http::Reply> Api::post(const http::Request& request, std::optional<ApiKey
 }
 
 // The broker reports a frozen hub only after its keep-alive time.
-Status Api::check_readiness() {
+// Anybody may ask, so the hub hears of it at most twice a second.
+Result<Texts> Api::recent_faults() {
   constexpr Milliseconds kTimeout{1000};
-  const std::lock_guard lock(readiness_mutex_);
-  if (runtime::now().steady < readiness_expires_) return readiness_;
-  const auto reply = client_.query("status", {}, kTimeout);
-  readiness_ = reply ? Status() : Error{ErrorKind::disconnected, reply.error().message};
-  readiness_expires_ = runtime::now().steady + kTimeout / 2;
-  return readiness_;
+  const std::lock_guard lock(faults_mutex_);
+  if (runtime::now().steady < faults_expire_) return faults_;
+  faults_ = ask_faults(client_, kTimeout);
+  if (!faults_) faults_ = Error{ErrorKind::disconnected, faults_.error().message};
+  faults_expire_ = runtime::now().steady + kTimeout / 2;
+  return faults_;
 }
 
 Status Api::check_hub() {

@@ -43,7 +43,7 @@ class Api {
   http::Reply handle(const http::Request& request);
   Result<http::Reply> admit(const http::Request& request);
   Result<http::Reply> post(const http::Request& request, std::optional<ApiKey> key, bool has_form);
-  Status check_readiness();
+  Result<Texts> recent_faults();
   Status check_hub();
   std::string stored_detector();
   std::optional<ApiKey> authenticate(const std::string& secret);
@@ -69,9 +69,9 @@ class Api {
   RequestBudget budget_{options_.max_requests, 3 * options_.max_request_bytes};
   // Forms that may turn out to have no key must not displace the other requests.
   RequestBudget keyless_budget_{options_.max_requests, 2 * options_.max_request_bytes};
-  std::mutex readiness_mutex_;  // Guards the next two.
-  Status readiness_;
-  Milliseconds readiness_expires_{0};
+  std::mutex faults_mutex_;  // Guards the next two.
+  Result<Texts> faults_ = Texts();
+  Milliseconds faults_expire_{0};
   std::mutex parser_mutex_;  // Bounds the memory for tensors in JSON.
   std::mutex mutex_;         // Guards the rest.
   Result<Records> records_ = Error{ErrorKind::disconnected, "the gateway is starting"};
