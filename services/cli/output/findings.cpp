@@ -65,8 +65,8 @@ std::vector<Finding> findings_of(const ImageResult& result, int top) {
 }
 
 std::vector<Finding> findings_in(const Result<ImageResult>& result, int top) {
-  return result ? findings_of(*result, top)
-                : std::vector<Finding>{{result.error().message, "", ""}};
+  if (result) return findings_of(*result, top);
+  return {{result.error().message, "", ""}};
 }
 
 std::string in_one_line(const std::vector<Finding>& findings) {

@@ -247,7 +247,8 @@ void add(std::vector<MetricFamily>& families, const Measure<Of> (&measures)[coun
   for (const Measure<Of>& measure : measures) {
     MetricFamily family{measure.name, measure.help, measure.type, {}};
     for (const auto& [name, thing] : things) {
-      const Labels labels = name.empty() ? Labels() : Labels{{label, name}};
+      Labels labels;
+      if (!name.empty()) labels.push_back({label, name});
       family.metric.push_back(sample(measure.type, measure.value(thing), labels));
     }
     families.push_back(std::move(family));
