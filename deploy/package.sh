@@ -51,8 +51,9 @@ say "the first build takes about $((2 + 18 / $(nproc))) to $((4 + 36 / $(nproc))
 begin "getting the compiler and the libraries of Debian $release"
 deploy/cross/root.sh "$target" "$release"
 mkdir -p "$build" "$staged"
-inside "cmake --preset release -B $build --fresh -DHYPS_TESTS=OFF -DHYPS_BENCH=OFF -DHYPS_PACKAGE=$release \
-  -DCMAKE_INSTALL_PREFIX=/usr >$build/configure.log 2>&1 || { cat $build/configure.log; exit 1; }"
+# ccache makes the sysroot's path relative, and CMake 3.25 would then misread where the compiler finds its headers.
+inside "CCACHE_DISABLE=1 cmake --preset release -B $build --fresh -DHYPS_TESTS=OFF -DHYPS_BENCH=OFF \
+  -DHYPS_PACKAGE=$release -DCMAKE_INSTALL_PREFIX=/usr >$build/configure.log 2>&1 || { cat $build/configure.log; exit 1; }"
 if [[ $image != no ]]; then
   begin "getting the image's packages"
   mapfile -t packages < <(HYPS_OS_RELEASE=$root/etc/os-release deploy/install.sh list run)
