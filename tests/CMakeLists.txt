@@ -113,12 +113,13 @@ if(HYPS_TESTS)
   add_test(NAME tasks_search COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/search.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME tasks_large COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/large.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(tasks tasks_preprocessing tasks_layouts tasks_search tasks_large PROPERTIES LABELS integration TIMEOUT 600)
-  foreach(part backup subscribe delivery weights update checkpoints folder users_files formats failures incidents)
+  foreach(part backup subscribe delivery weights update checkpoints folder users_files formats failures incidents revisions background)
     add_test(NAME recovery_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/recovery)
     set_tests_properties(recovery_${part} PROPERTIES LABELS chaos COST 300 TIMEOUT 900
                          ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endforeach()
+  set_tests_properties(recovery_background PROPERTIES TIMEOUT 2400)  # With --all, it waits for the default period.
   add_test(NAME docs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(docs PROPERTIES LABELS integration COST 500 TIMEOUT 900)
   add_test(NAME architecture COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/architecture.py)

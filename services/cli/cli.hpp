@@ -52,6 +52,8 @@ void add_join(Cli& cli);
 void add_leave(Cli& cli);
 void add_token(Cli& cli);
 void add_deploy(Cli& cli);
+void add_rollback(Cli& cli);
+void add_alerts(Cli& cli);
 void add_remove(Cli& cli);
 void add_infer(Cli& cli);
 void add_status(Cli& cli);

@@ -5,10 +5,11 @@ namespace hyps::cli {
 void arrange_help(const Arguments& hyps) {
   hyps.group("Get started", {"up", "models", "deploy", "infer", "status", "watch", "help"});
   hyps.group("Inspect a cluster", {"get", "describe", "logs"});
-  hyps.group("Manage models and cameras", {"camera", "accelerator", "remove", "export", "apply"});
+  hyps.group("Manage models and cameras",
+             {"camera", "accelerator", "rollback", "remove", "export", "apply"});
   hyps.group("Set up a permanent cluster",
              {"init", "join", "leave", "token", "access", "certs", "login", "key"});
-  hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
+  hyps.group("Maintain a cluster", {"alerts", "replay", "cancel", "drain", "backup", "chaos"});
   hyps.group("Work with model files",
              {"run", "inspect", "plan", "partition", "verify", "bench", "profile", "make-model"});
   hyps.group("Shell support", {"completion", "manual"});
@@ -52,6 +53,8 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("cancel", "hyps cancel --model shapes");
   hyps.example("drain", "hyps drain w2");
   hyps.example("models", "hyps models");
+  hyps.example("rollback", "hyps rollback shapes");
+  hyps.example("alerts", "hyps alerts --webhook https://ntfy.sh/my-secret-topic --test");
   hyps.example("remove", "hyps remove shapes");
   hyps.example("backup", "hyps backup monday");
   hyps.example("chaos kill", "hyps chaos kill w2");

@@ -102,6 +102,9 @@ void declare_votes(runtime::Schema& schema, Config& c) {
                  "sampled. 0 checks every result");
   schema.integer("check_one_in", &c.check_one_in, 1, 1'000'000,
                  "One in this many results of a trusted worker is checked");
+  schema.integer("background_check_ms", &c.background_check_ms, 0, 86'400'000,
+                 "Shortest time between two background checks of a worker at one partition. 0 "
+                 "disables them");
   schema.integer("spot_check_one_in", &c.spot_check_one_in, 0, 1'000'000,
                  "One spot check runs per this many jobs of a model deployed with --known. 0 "
                  "disables spot checks");

@@ -127,6 +127,9 @@ struct DiskFree {
 struct PictureShrunk {  // the answer to ShrinkPicture, when it comes
   Result<std::string> jpeg;
 };
+struct WebhookPosted {  // The reply to PostWebhook.
+  Status status;
+};
 struct SpaceReclaimed {  // the answer to ReclaimSpace, when it comes
   DiskFree disk;
 };
@@ -153,7 +156,7 @@ struct Event
                    PeerStatus, Persisted, Synced, RecordRead, InputNotSent, PartsRead, PartNotSent,
                    AnswerNotSent, AnswerSent, BackupWritten, PictureShrunk, FrameDropped, DiskFree,
                    SpaceReclaimed, ControlChanged, SessionChanged, BrokerReported, OtherProtocol,
-                   QueuedInput, RecordsScanned, Tick> {
+                   QueuedInput, RecordsScanned, WebhookPosted, Tick> {
   HYPS_DECLARE_VARIANT(Event)
 };
 
@@ -253,6 +256,13 @@ struct ShrinkPicture {
   Blob file;
   std::int64_t pixels = 0;  // Of the longer side.
 };
+// Sends an alert while the hub goes on. One is sent at a time.
+struct PostWebhook {
+  std::string url;
+  std::string format;
+  std::string sentence;
+  std::string event;  // JSON.
+};
 // Has the store give back what was deleted before this, while the hub goes on; one at a time.
 struct ReclaimSpace {};
 using Log = runtime::LogLine;
@@ -260,7 +270,7 @@ using Log = runtime::LogLine;
 struct Effect
     : std::variant<Send, SendCheckpoint, StartRelay, StopRelay, SendValue, SendStoredValue,
                    StopValues, SendPart, Publish, Persist, Sync, ReadRecord, ScanRecords,
-                   WriteBackup, DropOutgoingBackup, ShrinkPicture, ReclaimSpace, Log> {
+                   WriteBackup, DropOutgoingBackup, ShrinkPicture, PostWebhook, ReclaimSpace, Log> {
   HYPS_DECLARE_VARIANT(Effect)
 };
 

@@ -102,6 +102,15 @@ inline constexpr Milliseconds kLongestAvoidance{960'000};
 inline constexpr std::size_t kMaxWeightFaults = 3;
 inline constexpr Milliseconds kWeightFaultMemory{86'400'000};
 
+// ---- Background checks ----
+
+// A worker spends at most this share of its time on checking others.
+inline constexpr double kCheckShare = 0.025;
+// A check waits this long for its witness to be idle.
+inline constexpr Milliseconds kIdleWitnessWait{2000};
+// The hub holds at most this many bytes of the checks' inputs and outputs.
+inline constexpr std::uint64_t kMaxCheckBytes = 64U << 20U;
+
 // ---- Links and images ----
 
 // Two rates within this ratio probably have the same bottleneck (link_of_a_sole_holder_slows_down).

@@ -299,7 +299,8 @@ Status ComputeThread::with_network(Serial serial, const std::function<Status(Run
   return work(*runner);
 }
 
-Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors) {
+Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors,
+                                std::string& numerics) {
   const auto found = partitions_.find(serial);
   if (found == partitions_.end()) {
     return Error{ErrorKind::not_found, "the partition is not loaded"};
@@ -312,10 +313,14 @@ Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob
   if (partition::is_ingest_or_report(kind)) {
     return beside_network([&] { return run_on(*partition.runner, kind, tensors); });
   }
-  return with_network(serial, [&](Runner& runner) { return run_on(runner, kind, tensors); });
+  return with_network(serial, [&](Runner& runner) -> Status {
+    HYPS_CHECK(run_on(runner, kind, tensors));
+    numerics = runner.numerics();
+    return {};
+  });
 }
 
-Result<Blob> ComputeThread::run_shaped(Serial serial, const Blob& file) {
+Result<Blob> ComputeThread::run_shaped(Serial serial, const Blob& file, std::string& numerics) {
   const Partition& partition = partitions_.at(serial);
   image::Prepared input;
   std::vector<cnn::Tensor> outputs;
@@ -327,6 +332,7 @@ Result<Blob> ComputeThread::run_shaped(Serial serial, const Blob& file) {
   }));
   HYPS_CHECK(with_network(serial, [&](Runner& runner) -> Status {
     HYPS_TRY(outputs, runner.run_shaped(input.tensor));
+    numerics = runner.numerics() + " " + cnn::to_string(input.tensor.shape);
     return {};
   }));
   HYPS_CHECK(beside_network([&]() -> Status {
@@ -337,7 +343,8 @@ Result<Blob> ComputeThread::run_shaped(Serial serial, const Blob& file) {
 }
 
 Result<std::vector<std::vector<Output>>> ComputeThread::run(const Compute& compute,
-                                                            std::span<const Compute::Item> items) {
+                                                            std::span<const Compute::Item> items,
+                                                            std::string& numerics) {
   std::vector<std::vector<NamedBlob>> tensors;
   for (const Compute::Item& item : items) tensors.push_back(item.inputs);
   const auto stages = compute.stages.empty() ? std::vector{compute.serial} : compute.stages;
@@ -346,10 +353,10 @@ Result<std::vector<std::vector<Output>>> ComputeThread::run(const Compute& compu
                           network != partitions_.end() && network->second.stages != nullptr;
   const Blob file = has_shapes ? image::without_base64(items[0].inputs[0].data) : Blob();
   if (has_shapes && image::looks_like_image(file)) {
-    HYPS_TRY(Blob result, run_shaped(compute.serial, file));
+    HYPS_TRY(Blob result, run_shaped(compute.serial, file, numerics));
     tensors[0].push_back({partition::kAnswerTensor, std::move(result)});
   } else {
-    for (const Serial stage : stages) HYPS_CHECK(run_stage(stage, tensors));
+    for (const Serial stage : stages) HYPS_CHECK(run_stage(stage, tensors, numerics));
   }
   const std::size_t count = partitions_.at(stages.back()).runner->outputs().size();
   std::vector<std::vector<Output>> outputs;
@@ -385,8 +392,9 @@ void ComputeThread::set_loan(std::int64_t bytes) {
 bool ComputeThread::compute_together(const Compute& compute) {
   const Stopwatch stopwatch(clock_);
   std::vector<std::vector<Output>> outputs;
+  std::string numerics;
   try {
-    auto computed = run(compute, compute.items);
+    auto computed = run(compute, compute.items, numerics);
     if (!computed) return false;
     outputs = std::move(*computed);
   } catch (const std::bad_alloc&) {
@@ -396,7 +404,7 @@ bool ComputeThread::compute_together(const Compute& compute) {
   for (std::size_t i = 0; i < compute.items.size(); ++i) {
     post_(Computed{compute.items[i].task, std::move(outputs[i]),
                    std::max<std::uint64_t>(each_us, 1),
-                   static_cast<std::uint32_t>(compute.items.size())});
+                   static_cast<std::uint32_t>(compute.items.size()), numerics});
   }
   return true;
 }
@@ -404,14 +412,15 @@ bool ComputeThread::compute_together(const Compute& compute) {
 void ComputeThread::compute_alone(const Compute& compute, const Compute::Item& item) {
   const Stopwatch stopwatch(clock_);
   try {
-    auto outputs = run(compute, {&item, 1});
+    std::string numerics;
+    auto outputs = run(compute, {&item, 1}, numerics);
     if (outputs) {
       const std::uint64_t us = stopwatch.microseconds();
       if (compute.is_second) {
         const std::lock_guard lock(pairing_mutex_);
         partitions_.at(compute.serial).pairing.note(us);
       }
-      post_(Computed{item.task, std::move(outputs->front()), us});
+      post_(Computed{item.task, std::move(outputs->front()), us, 1, std::move(numerics)});
     } else {
       const Error& error = outputs.error();
       post_(ComputeFailed{item.task, code_of(error), error.message});

@@ -61,11 +61,13 @@ class ComputeThread final : public Computer {
   [[nodiscard]] bool compute_together(const Compute& compute);
   void compute_alone(const Compute& compute, const Compute::Item& item);
   [[nodiscard]] Result<std::vector<std::vector<Output>>> run(const Compute& compute,
-                                                             std::span<const Compute::Item> items);
+                                                             std::span<const Compute::Item> items,
+                                                             std::string& numerics);
   // Runs one partition, and adds its outputs to each item's tensors.
-  [[nodiscard]] Status run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors);
+  [[nodiscard]] Status run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors,
+                                 std::string& numerics);
   // Does the work of a fused task's three partitions, at the input shape that suits the image.
-  [[nodiscard]] Result<Blob> run_shaped(Serial serial, const Blob& file);
+  [[nodiscard]] Result<Blob> run_shaped(Serial serial, const Blob& file, std::string& numerics);
   // These take the locks for decoding or postprocessing, and for a network or its twin.
   [[nodiscard]] Status beside_network(const std::function<Status()>& work);
   [[nodiscard]] Status with_network(Serial serial, const std::function<Status(Runner&)>& work);

@@ -304,6 +304,7 @@ void Core::on(const Computed& event) {
   if (has_regions) tasks_.keep_image(*key, now_.steady);
   task.inputs.clear();
   task.compute_us = event.compute_us;
+  task.numerics = event.numerics;
   log(Log::Level::debug, "computed",
       {{"job", key->job.text},
        {"partition", to_string(key_of(*key))},
@@ -359,6 +360,7 @@ void Core::send_results(const TaskKey& key, Task& task) {
   if (!connected_) return;  // Connected sends them
   protocol::TaskDone done{
       key, task.epoch, {}, task.compute_us, task.load_us, protocol::digest_of_inputs(task.wanted)};
+  done.numerics = task.numerics;
   for (const auto& [ref, data] : task.outputs) {
     done.outputs.push_back(ref);
     if (task.wants_secure_digests)

@@ -88,6 +88,7 @@ struct Computed {
   std::vector<Output> outputs;
   std::uint64_t compute_us = 0;  // its share
   std::uint32_t together = 1;    // of so many that were computed in one go
+  std::string numerics = {};     // As in protocol::TaskDone.
 };
 struct ComputeFailed {
   TaskId task = 0;

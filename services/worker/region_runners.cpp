@@ -43,6 +43,7 @@ class RegionRunner final : public Runner {
         reader_(std::move(bundle.reader)),
         executable_(std::move(network.executable)),
         arithmetic_(std::move(network.arithmetic)),
+        numerics_(std::move(network.numerics)),
         stages_(std::move(network.stages)),
         image_bytes_(image_bytes),
         kept_(kept) {
@@ -57,8 +58,10 @@ class RegionRunner final : public Runner {
       const std::vector<std::vector<Blob>>& batch) override {
     std::vector<std::vector<cnn::Tensor>> inputs;
     std::vector<image::Placement> placements;
+    shapes_.clear();
     for (const std::vector<Blob>& given : batch) {
       HYPS_TRY(image::Prepared region, decode(given));
+      if (stages_) shapes_ += " " + cnn::to_string(region.tensor.shape);
       inputs.push_back({std::move(region.tensor)});
       placements.push_back(region.placement);
     }
@@ -89,6 +92,7 @@ class RegionRunner final : public Runner {
   void set_image_bytes(std::int64_t bytes) override { image_bytes_ = bytes; }
   void list_weights(engine::WeightList& list) const override { executable_->list_weights(list); }
   [[nodiscard]] std::string arithmetic() const override { return arithmetic_; }
+  [[nodiscard]] std::string numerics() const override { return numerics_ + shapes_; }
   [[nodiscard]] const std::vector<cnn::Value>& inputs() const override { return inputs_; }
   [[nodiscard]] const std::vector<cnn::Value>& outputs() const override { return outputs_; }
 
@@ -129,6 +133,8 @@ class RegionRunner final : public Runner {
   const answer::Reader reader_;
   const std::unique_ptr<engine::Executable> executable_;
   const std::string arithmetic_;
+  const std::string numerics_;
+  std::string shapes_;  // The input shapes that --fast has chosen in the latest run.
   const std::shared_ptr<ImageStages> stages_;
   std::int64_t image_bytes_;
   image::KeptImages* const kept_;

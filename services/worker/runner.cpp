@@ -13,6 +13,7 @@
 #include "common/vision/answer/answer.hpp"
 #include "common/vision/image/image.hpp"
 #include "services/worker/fast/part.hpp"
+#include "services/worker/numerics.hpp"
 #include "services/worker/process_memory.hpp"
 #include "services/worker/region_runners.hpp"
 
@@ -84,6 +85,7 @@ class GraphRunner final : public ManifestRunner {
         reading_(std::move(reading)),
         executable_(std::move(network.executable)),
         arithmetic_(std::move(network.arithmetic)),
+        numerics_(std::move(network.numerics)),
         stages_(std::move(network.stages)) {}
 
   Result<std::vector<Blob>> run(const std::vector<Blob>& given) override {
@@ -115,6 +117,7 @@ class GraphRunner final : public ManifestRunner {
   }
   void list_weights(engine::WeightList& list) const override { executable_->list_weights(list); }
   [[nodiscard]] std::string arithmetic() const override { return arithmetic_; }
+  [[nodiscard]] std::string numerics() const override { return numerics_; }
   [[nodiscard]] std::shared_ptr<ImageStages> image_stages() const override { return stages_; }
   Result<std::vector<cnn::Tensor>> run_shaped(const cnn::Tensor& input) override {
     auto results = executable_->run({input});
@@ -139,6 +142,7 @@ class GraphRunner final : public ManifestRunner {
   std::optional<Reading> reading_;
   std::unique_ptr<engine::Executable> executable_;
   const std::string arithmetic_;
+  const std::string numerics_;
   const std::shared_ptr<ImageStages> stages_;
 };
 
@@ -175,6 +179,7 @@ class ReusingRunner final : public Runner {
   [[nodiscard]] const std::vector<cnn::Value>& outputs() const override {
     return plain_->outputs();
   }
+  [[nodiscard]] std::string numerics() const override { return plain_->numerics(); }
   [[nodiscard]] std::vector<cnn::Value> optional_inputs() const override {
     return {reusing_->inputs().begin() + std::ssize(inputs()), reusing_->inputs().end()};
   }
@@ -337,6 +342,7 @@ Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
     give_back_unused();  // The pages of the ONNX reader would add to the peak of compiling.
     auto network = open_network(bundle, engine, packing, image_bytes, arithmetic);
     if (!network) return network.error().about("bundle " + dir.string());
+    network->numerics = numerics_of(std::get<cnn::Graph>(bundle.content), network->arithmetic);
     if (partition::kind_named(kind) == partition::Kind::region)
       return open_region(std::move(bundle), std::move(*network), image_bytes, kept);
     auto opened = open_graphs(std::move(bundle), std::move(*network), engine, packing, image_bytes);

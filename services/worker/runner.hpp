@@ -42,6 +42,8 @@ class Runner {
 
   // What a network that was deployed with --fast has chosen. It is empty for others.
   [[nodiscard]] virtual std::string arithmetic() const { return {}; }
+  // How the latest run was computed (protocol::TaskDone::numerics).
+  [[nodiscard]] virtual std::string numerics() const { return {}; }
   // If it has these, a fused task uses them and run_shaped() instead of its three partitions.
   [[nodiscard]] virtual std::shared_ptr<ImageStages> image_stages() const { return nullptr; }
   virtual Result<std::vector<cnn::Tensor>> run_shaped(const cnn::Tensor& /*input*/) {

@@ -46,6 +46,7 @@ struct Task {
   Loan loan = Loan::none;
   std::vector<Output> outputs;
   std::uint64_t compute_us = 0;
+  std::string numerics = {};
   std::uint64_t load_us = 0;
   std::set<std::uint64_t> streams;  // results on their way out
   Milliseconds sent{0};             // when the last of them was out

@@ -19,6 +19,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto input = cnn::parse_npy(request->payload);
   fuzz::require(input.ok() && input->shape == model.inputs[0].shape, "an input of another shape");
   const std::vector outputs(request->outputs.size(), cnn::Tensor::floats({1, 1}, {0.5F}));
-  fuzz::require(gateway::tensor_reply(model, *request, outputs).status == 200, "no reply");
+  fuzz::require(gateway::tensor_reply(model, *request, {outputs}).status == 200, "no reply");
   return 0;
 }

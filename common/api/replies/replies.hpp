@@ -13,8 +13,10 @@ struct Reputation {
   bool quarantined = false;
   std::uint64_t quarantines = 0;
   std::optional<std::uint64_t> agreements_needed{};  // In a row, to end its quarantine.
-  HYPS_KEYS(worker, agreements, agreements_in_a_row, lies, quarantined, quarantines, kIfSet,
-            agreements_needed)
+  std::uint64_t checks = 0;  // The background checks that it has passed since the hub started.
+  std::optional<std::int64_t> checked_unix_ms{};  // The time of the latest such task.
+  HYPS_KEYS(worker, agreements, agreements_in_a_row, lies, quarantined, quarantines, checks, kIfSet,
+            agreements_needed, checked_unix_ms)
 };
 
 struct Problem {
@@ -29,6 +31,7 @@ struct Worker {
   std::string id{}, zone{}, isa{}, arithmetic{}, machine{}, problem{};
   bool slow = false, online = false, draining = false;
   Texts sources{}, capabilities{}, loaded{}, assigned{};
+  Texts checking{};  // It holds these partitions only to check other workers.
   std::uint64_t cores = 1, memory_bytes = 0, resident_bytes = 0, arriving_bytes_per_s = 0,
                 tasks = 0;
   std::uint64_t link_out_bytes_per_s = 0, link_in_bytes_per_s = 0;
@@ -47,7 +50,7 @@ struct Worker {
             loaded, assigned, cores, memory_bytes, resident_bytes, arriving_bytes_per_s, tasks,
             link_out_bytes_per_s, link_in_bytes_per_s, round_trip_ms, slowdown, gflops,
             part_of_machine, compute_ms, model_gflops, done, reputation, kIfSet, slow, problems,
-            weight_faults)
+            weight_faults, checking)
 };
 
 struct Verdict {
@@ -91,11 +94,12 @@ struct Model : ModelState {
   protocol::ModelWait waits_for{};
   bool available = false, submit = false, fast = false, fits_nowhere = false, short_results = false;
   Texts then{};
+  bool awaits_second_model = false;  // It still serves with the former version of one.
   std::optional<int> max_crops{};
   HYPS_MORE_KEYS(ModelState, plan, revision, objective, keep, weights, precision, durability,
                  partitions, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
                  available, submit, kIfSet, windows, replaces, fast, fits_nowhere, waits_for, then,
-                 max_crops, short_results)
+                 max_crops, short_results, awaits_second_model)
 };
 
 struct File {
@@ -127,6 +131,36 @@ struct Requested {
   HYPS_KEYS(objective, strategy, pin, forbid, tiers, replication, own_plan, all_replicas)
 };
 
+// A deployment of a model.
+struct Version {
+  enum class State : std::uint8_t { pending, failed, serving, previous, earlier };
+  std::string revision{};
+  State state{};
+  std::int64_t unix_ms = 0;  // It is 0 if the time was not recorded.
+  Json spec{};
+  Json origin{};  // Only operators get it.
+  HYPS_KEYS(revision, state, unix_ms, spec, kIfSet, origin)
+};
+
+constexpr auto enum_names(Version::State /*state*/) {
+  return std::array{"pending", "failed", "serving", "previous", "earlier"};
+}
+
+// How fast a model's present plan has been while images waited for it.
+struct Measured {
+  enum class Limit : std::uint8_t { workers, hub, senders, disk, transfers };
+  static constexpr double kSaturated = 0.85;  // A worker that is this busy limits the rate.
+  double images_per_s = 0;
+  std::int64_t age_ms = 0;
+  Limit limited_by{};
+  std::map<std::string, double> busy{};  // The share of the time in which each worker computed.
+  HYPS_KEYS(images_per_s, age_ms, limited_by, busy)
+};
+
+constexpr auto enum_names(Measured::Limit /*limit*/) {
+  return std::array{"workers", "hub", "senders", "disk", "transfers"};
+}
+
 struct ModelDetails : Model {
   static constexpr const char* kQuery = "model";
   Json plan_json{};
@@ -135,11 +169,13 @@ struct ModelDetails : Model {
   std::vector<FeatureMap> feature_maps{};
   std::vector<StepTime> step_times{};
   Requested requested{};
-  Json spec{};       // The model.json of the revision that serves.
-  Json next_spec{};  // That of a revision that is about to replace it.
-  Json origin{};     // The ModelOrigin of the later one. Only operators get it.
+  Json spec{};                      // The model.json of the revision that serves.
+  Json next_spec{};                 // That of a revision that is about to replace it.
+  Json origin{};                    // The ModelOrigin of the later one. Only operators get it.
+  std::vector<Version> versions{};  // The latest comes first.
+  std::optional<Measured> measured{};
   HYPS_MORE_KEYS(Model, plan_json, files, ingest_files, image_bytes, feature_maps, step_times,
-                 requested, spec, kIfSet, next_spec, origin)
+                 requested, spec, versions, kIfSet, next_spec, origin, measured)
 };
 
 // A partition on one worker, or on none.
@@ -172,13 +208,14 @@ struct Outcome {
   protocol::FailureCode error_code{};
   protocol::Culprit culprit{};
   std::optional<bool> retryable{};
+  std::string revision{};
 
   [[nodiscard]] bool is_done() const { return state == protocol::JobState::done; }
   // Whether the failure concerns only this image, and would happen again.
   [[nodiscard]] bool is_failure_of_image() const;
   void set_code(protocol::FailureCode code);
   HYPS_KEYS(job, model, state, error, recoveries, latency_ms, kIfSet, error_code, culprit,
-            retryable)
+            retryable, revision)
 };
 
 // Reads only the state of an outcome.
@@ -188,13 +225,17 @@ inline protocol::JobState state_in(const Json& outcome) {
 
 struct Job : Outcome {
   static constexpr const char* kList = "jobs";
+  static constexpr const char* kInDoubt = "jobs_in_doubt";
   std::string plan{}, durability{}, source{}, superseded_by{}, name{};
   std::int64_t accepted_unix_ms = 0, votes = 0, stored = 0, partitions = 0;
   std::optional<std::int64_t> finished_unix_ms{};
   bool from_gateway = false;
   Json best{};  // The best findings, with the keys of a result.
+  bool input_kept = false;
+  bool in_doubt = false;  // A worker that has turned out to be faulty took part in it.
   HYPS_MORE_KEYS(Outcome, plan, accepted_unix_ms, votes, stored, partitions, finished_unix_ms,
-                 kIfSet, durability, source, superseded_by, name, from_gateway, kMerged, best)
+                 input_kept, kIfSet, durability, source, superseded_by, name, from_gateway,
+                 in_doubt, kMerged, best)
 };
 
 // One of a result's `outputs`.
@@ -273,12 +314,11 @@ struct Channel {
 struct JobDetails : Job {
   static constexpr const char* kQuery = "job";
   Timeline timeline{};
-  bool input_kept = false;
   Texts waits_for{};
   Json answer{};
   std::vector<Span> spans{};
   std::string story{};
-  HYPS_MORE_KEYS(Job, timeline, input_kept, waits_for, kIfSet, answer, spans, story)
+  HYPS_MORE_KEYS(Job, timeline, waits_for, kIfSet, answer, spans, story)
 };
 
 struct Minute {
@@ -295,6 +335,16 @@ struct Incident {
   std::string story{};
   Texts jobs{};
   HYPS_KEYS(unix_ms, text, failure, kIfSet, story, jobs)
+};
+
+// The message about the beginning or the end of an incident.
+struct Alert {
+  std::string id{};
+  std::string event{};  // It is "incident" or "resolved".
+  std::int64_t unix_ms = 0;
+  std::string text{}, story{};
+  Texts open{};  // The texts of all incidents that have not ended.
+  HYPS_KEYS(id, event, unix_ms, text, story, open)
 };
 
 struct Crossings {

@@ -132,7 +132,7 @@ SettingTable settings_of(Camera& c) {
       Setting("webhook", &c.webhook, "URL that gets each event but leave", kDashboard | kSecret)
           .cleared_by("none").parsed_by(std::bind_front(set_webhook, std::ref(c))),
       Setting("webhook_format", &n.format, "The service behind the webhook; plain suits ntfy",
-              kDashboard).one_of({"plain", "telegram", "discord", "gotify"}),
+              kDashboard).one_of(webhook_formats()),
       Setting("webhook_picture", &n.picture, "Picture in each message; a small one has the "
               "object's box", kDashboard).one_of({"full", "small", "none"}).needs("webhook"),
       Setting("webhook_once", &n.once, "Send one message per visit", kDashboard),
@@ -229,6 +229,15 @@ void from_json(const Json& json, Camera& camera) {
   }
 }
 
+Texts webhook_formats() { return {"plain", "telegram", "discord", "gotify"}; }
+
+Status check_webhook(const std::string& url) {
+  if (printable(url) == url && url.find(' ') == std::string::npos &&
+      (url.starts_with("http://") || url.starts_with("https://")))
+    return {};
+  return invalid("--webhook must be an http:// or https:// URL without spaces");
+}
+
 Status check(const Camera& camera) {
   if (!is_valid_name(camera.name) || camera.name == "status" || camera.name == "input") {
     return invalid(
@@ -244,11 +253,7 @@ Status check(const Camera& camera) {
   if (camera.rotation % 90 != 0 || camera.rotation < 0 || camera.rotation > 270) {
     return invalid("--rotate must be 0, 90, 180 or 270");
   }
-  if (const std::string& url = camera.webhook;
-      !url.empty() && (printable(url) != url || url.find(' ') != std::string::npos ||
-                       !(url.starts_with("http://") || url.starts_with("https://")))) {
-    return invalid("--webhook must be an http:// or https:// URL without spaces");
-  }
+  if (!camera.webhook.empty()) HYPS_CHECK(check_webhook(camera.webhook));
   if (camera.url == video::kMqttAddress && camera.rotation != 0)
     return invalid(
         "--rotate cannot turn images that are published over MQTT; rotate them in the camera");

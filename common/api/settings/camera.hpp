@@ -64,6 +64,8 @@ void to_json(Json& json, const Camera& camera);
 void from_json(const Json& json, Camera& camera);
 
 Status check(const Camera& camera);
+Status check_webhook(const std::string& url);
+Texts webhook_formats();
 
 // The longest side of its frames, if its gateway reads `cameras` with windows or second models.
 int large_frame_side(const Camera& camera, std::size_t cameras, std::int64_t max_image_bytes);

@@ -31,6 +31,7 @@ const std::vector<Right>& table() {
       {"hyps/MODEL/output/short", kNobody, kAskers, "short results"},
       {"hyps/MODEL/events", kNobody, kAskers, "job events"},
       {"hyps/status", kNobody, kPeople, "cluster status"},
+      {kIncidentsTopic, kNobody, kPeople, "the beginning and end of incidents", kOfAllModels},
       {"hyps/query", kPeople, kNobody, "queries; only operators and guests get pictures",
        kOfAllModels},
       {kOwnAnswers, kNobody, kAnswered, "results and replies for one client"},

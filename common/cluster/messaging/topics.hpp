@@ -50,6 +50,7 @@ struct StatusTopic {
   std::string id;
 };
 std::optional<StatusTopic> parse_status_topic(const std::string& topic);
+inline constexpr const char* kIncidentsTopic = "hyps/incidents";  // retained
 inline constexpr const char* kAllStatus = "hyps/+/+/status";
 
 bool is_ours(const std::string& topic);  // below hyps/

@@ -172,6 +172,9 @@ inline constexpr const char* kDeleteVisits = "delete_visits";
 inline constexpr const char* kReleaseWorker = "release_worker";
 inline constexpr const char* kForgetWorker = "forget_worker";
 
+// Deploys a version whose files the hub still has. The query's name is MODEL/REVISION.
+inline constexpr const char* kRollBack = "roll_back";
+
 // what: "workers" | "models" | "jobs" | "failed_jobs" | "partitions" | "worker" | "model" | "job" |
 // "status" | "profile" | "samples"
 struct Query {

@@ -28,6 +28,16 @@ struct BundleRef {
   HYPS_FIELDS(BundleRef, partition, files)
 };
 
+// A version of a model that has served. It is stored with the model, and is in no frame.
+struct EarlierVersion {
+  std::string revision;
+  std::int64_t deployed_unix_ms = 0;
+  std::string origin;
+  ModelSpec spec;
+  std::vector<FileRef> files;  // Only the version to which a rollback returns has any.
+  bool operator==(const EarlierVersion&) const = default;
+};
+
 struct ModelRecord {
   ModelName name;
   std::vector<FileRef> files;
@@ -39,9 +49,12 @@ struct ModelRecord {
   std::vector<BundleRef> bundles = {};
   std::vector<Route> routes = {};
   ModelWait waits_for = ModelWait::nothing;
-  // The frame omits these two, because only the hub needs them.
+  // The frame omits the rest, because only the hub needs them.
   std::string origin = {};           // As in Deploy.
   std::string former_revision = {};  // A converted model keeps it, because saved results name it.
+  std::int64_t deployed_unix_ms = 0;
+  std::vector<EarlierVersion> earlier = {};  // The latest comes first.
+  std::string plan_revision = {};  // A plan's record names the revision that it was made for.
   HYPS_FIELDS(ModelRecord, name, files, spec, ByName(state), problem, plan, plan_json, bundles,
               routes, ByName(waits_for))
 };

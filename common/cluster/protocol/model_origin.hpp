@@ -15,7 +15,9 @@ struct ModelOrigin {
   std::string fingerprint = {};
   // A converted model without a fingerprint has its former preprocess.yaml here.
   std::string former_reading = {};
+  std::string commit = {};  // Only a model from Hugging Face has one.
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelOrigin, arguments, fingerprint, former_reading)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelOrigin, arguments, fingerprint, former_reading,
+                                                commit)
 
 }  // namespace hyps::protocol

@@ -28,7 +28,8 @@ struct Ballot {
   std::uint32_t quorum = 1;
   std::uint32_t outstanding = 0;  // replicas that may still vote
   std::vector<Vote> votes;
-  HYPS_FIELDS(Ballot, task, number, quorum, outstanding, votes)
+  std::uint32_t slack = 1;  // It multiplies the tolerance.
+  HYPS_FIELDS(Ballot, task, number, quorum, outstanding, votes, slack)
 };
 
 struct Verdict {

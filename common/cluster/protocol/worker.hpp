@@ -109,7 +109,11 @@ struct TaskDone {
   std::uint64_t load_us = 0;  // 0: the partition was resident
   Digest made_of;  // digest_of_inputs(Step::inputs); a task may be given again with others
   std::vector<Digest> secure_digests = {};  // One for each output, if the step asks for them.
-  HYPS_FIELDS(TaskDone, task, epoch, outputs, compute_us, load_us, made_of, secure_digests)
+  // It names whatever keeps these outputs from being near those of any other processor, such as
+  // "int8 1x3x384x640". They can then be compared only with those of an equal fingerprint and text.
+  std::string numerics = {};
+  HYPS_FIELDS(TaskDone, task, epoch, outputs, compute_us, load_us, made_of, secure_digests,
+              numerics)
 };
 
 struct TaskFailure {

@@ -43,13 +43,14 @@ double scale_of(const Blob& tensor) {
   return largest;
 }
 
-Comparison compare(const Blob& a, const Blob& b) {
+Comparison compare(const Blob& a, const Blob& b, double slack) {
   if (a.size() != b.size()) {
     return unlike(fmt::format("{} bytes against {}", a.size(), b.size()));
   }
   if (a.size() % sizeof(float) != 0) return unlike("the outputs are not float32 tensors");
   const std::size_t count = a.size() / sizeof(float);
-  const Tolerance tolerance = tolerance_at(std::max(scale_of(a), scale_of(b)));
+  const Tolerance usual = tolerance_at(std::max(scale_of(a), scale_of(b)));
+  const Tolerance tolerance{slack * usual.atol, slack * usual.rtol};
   Comparison result{true, 0, {}};
   std::size_t worst = 0;
   std::size_t beyond = 0;

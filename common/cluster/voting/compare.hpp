@@ -26,6 +26,7 @@ struct Comparison {
   std::string text;    // for people: where and how much
 };
 
-Comparison compare(const Blob& a, const Blob& b);
+// `slack` multiplies the tolerance.
+Comparison compare(const Blob& a, const Blob& b, double slack = 1);
 
 }  // namespace hyps::voting

@@ -34,13 +34,13 @@ std::string shape_difference(const std::vector<TensorRef>& a, const std::vector<
 }
 
 Related by_values(const std::vector<TensorRef>& a, const std::vector<TensorRef>& b,
-                  const Evidence& evidence) {
+                  const Evidence& evidence, double slack) {
   Related result{Relation::agree, {}};
   double largest = -1;
   for (std::size_t i = 0; i < a.size(); ++i) {
     if (a[i].digest == b[i].digest) continue;
     const auto comparison =
-        compare(evidence.values.at(a[i].digest), evidence.values.at(b[i].digest));
+        compare(evidence.values.at(a[i].digest), evidence.values.at(b[i].digest), slack);
     const std::string text = fmt::format("'{}': {}", a[i].tensor, comparison.text);
     if (!comparison.agree) return {Relation::differ, text};
     if (comparison.largest <= largest) continue;
@@ -58,7 +58,7 @@ bool has_values(const Evidence& evidence, const Vote& vote) {
   });
 }
 
-Related relate(const Vote& a, const Vote& b, const Evidence& evidence) {
+Related relate(const Vote& a, const Vote& b, const Evidence& evidence, double slack) {
   for (const Vote* vote : {&a, &b}) {
     if (!evidence.forgers.contains(vote->worker)) continue;
     return {Relation::differ, vote->worker.text + " sent data that does not match its digest"};
@@ -76,7 +76,7 @@ Related relate(const Vote& a, const Vote& b, const Evidence& evidence) {
             "the digests differ despite the same numerics fingerprint (" + a.arithmetic + ")"};
   }
   if (!known) return {Relation::unknown, "the digests and the numerics fingerprints differ"};
-  Related related = by_values(left, right, evidence);
+  Related related = by_values(left, right, evidence, slack);
   if (same_arithmetic) related.relation = Relation::differ;
   return related;
 }

@@ -25,7 +25,8 @@ struct Related {
   std::string text;  // for people
 };
 
-Related relate(const protocol::Vote& a, const protocol::Vote& b, const Evidence& evidence);
+Related relate(const protocol::Vote& a, const protocol::Vote& b, const Evidence& evidence,
+               double slack = 1);
 
 bool has_values(const Evidence& evidence, const protocol::Vote& vote);
 

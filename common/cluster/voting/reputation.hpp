@@ -16,6 +16,9 @@ struct Reputation {
   std::uint64_t in_a_row = 0;     // agreements since the last lie
   bool quarantined = false;       // works in the shadow: compared, but its vote does not count
   std::uint64_t quarantines = 0;  // How often it has entered quarantine.
+  // Its latest fault puts its results between these times in doubt.
+  std::int64_t doubted_from_unix_ms = 0;
+  std::int64_t doubted_until_unix_ms = 0;
 
   // One result that agreed with the quorum's. In quarantine, agreements_needed() in a row end it.
   void agreed();

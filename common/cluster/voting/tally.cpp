@@ -61,6 +61,9 @@ class Count {
     return std::any_of(counting_.begin(), counting_.end(), by) ||
            std::any_of(shadows_.begin(), shadows_.end(), by);
   }
+  [[nodiscard]] Related relation_of(const Vote& a, const Vote& b) const {
+    return relate(a, b, evidence_, ballot_.slack);
+  }
   [[nodiscard]] bool is_forger(const Vote& vote) const {
     return evidence_.forgers.contains(vote.worker);
   }
@@ -110,7 +113,7 @@ class Count {
     Row row;
     for (std::size_t i = 0; i < counting_.size(); ++i) {
       if (counting_[i] == &vote) continue;
-      const auto relation = relate(vote, *counting_[i], evidence_).relation;
+      const auto relation = relation_of(vote, *counting_[i]).relation;
       if (relation == Relation::agree) row.agree |= single(i);
       if (relation == Relation::differ) row.differ |= single(i);
     }
@@ -140,7 +143,7 @@ class Count {
       add(result.liars, liar->worker);
       reason +=
           fmt::format("{}{} differs from {}: {}", reason.empty() ? "" : "; ", liar->worker.text,
-                      example.worker.text, relate(*liar, example, evidence_).text);
+                      example.worker.text, relation_of(*liar, example).text);
     }
     if (reason.empty()) reason = agreement(members);
     finish(result, Outcome::agreed, std::move(reason));
@@ -170,7 +173,7 @@ class Count {
     for (std::size_t i = 0; i < counting_.size(); ++i) {
       if (!holds(members, i) || counting_[i] == &vote) continue;
       const Vote& member = *counting_[i];
-      if (relate(vote, member, evidence_).relation != Relation::unknown) continue;
+      if (relation_of(vote, member).relation != Relation::unknown) continue;
       add_one_of_each(asked, member);
       add_one_of_each(asked, vote);
     }
@@ -193,7 +196,7 @@ class Count {
     const std::size_t first = first_of(members);
     for (std::size_t i = first + 1; i < counting_.size(); ++i) {
       if (!holds(members, i)) continue;
-      const auto related = relate(*counting_[first], *counting_[i], evidence_);
+      const auto related = relation_of(*counting_[first], *counting_[i]);
       if (counting_[first]->outputs != counting_[i]->outputs) return related.text;
     }
     return "the outputs are bit-identical";
@@ -202,7 +205,7 @@ class Count {
   [[nodiscard]] std::string first_difference() const {
     for (std::size_t i = 0; i < counting_.size(); ++i) {
       for (std::size_t j = i + 1; j < counting_.size(); ++j) {
-        const auto related = relate(*counting_[i], *counting_[j], evidence_);
+        const auto related = relation_of(*counting_[i], *counting_[j]);
         if (related.relation == Relation::agree) continue;
         return fmt::format("{} and {}: {}", counting_[i]->worker.text, counting_[j]->worker.text,
                            related.text);

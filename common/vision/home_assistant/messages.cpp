@@ -104,8 +104,23 @@ Json components_of(const Settings& settings, const Device& device) {
   if (settings.show_pictures) add_image("picture", "picture");
   if (settings.show_pictures && device.counted_zones) add_image("event_picture", "latest event");
   if (device.counted_zones) add_camera_controls(settings, device, all);
-  for (const auto& one : all.items()) one.value()["unique_id"] = id_of(device) + "_" + one.key();
   return all;
+}
+
+std::string discovery_with(const Settings& settings, const Device& device, const Json& availability,
+                           Json components) {
+  for (const auto& one : components.items())
+    one.value()["unique_id"] = id_of(device) + "_" + one.key();
+  return dump({{"device",
+                {{"identifiers", id_of(device)},
+                 {"name", device.name},
+                 {"manufacturer", "hyps"},
+                 {"model", device.model}}},
+               {"origin", {{"name", "hyps"}, {"sw_version", HYPS_VERSION}}},
+               {"availability", availability},
+               {"availability_mode", "all"},
+               {"state_topic", topic_of(settings, device, "state")},
+               {"components", components}});
 }
 
 }  // namespace
@@ -147,16 +162,31 @@ std::string bridge_topic(const Settings& settings) {
 }
 
 std::string discovery_of(const Settings& settings, const Device& device) {
-  return dump({{"device",
-                {{"identifiers", id_of(device)},
-                 {"name", device.name},
-                 {"manufacturer", "hyps"},
-                 {"model", device.model}}},
-               {"origin", {{"name", "hyps"}, {"sw_version", HYPS_VERSION}}},
-               {"availability", availability_of(settings, &device)},
-               {"availability_mode", "all"},
-               {"state_topic", topic_of(settings, device, "state")},
-               {"components", components_of(settings, device)}});
+  return discovery_with(settings, device, availability_of(settings, &device),
+                        components_of(settings, device));
+}
+
+Device cluster_device() { return {"@cluster", "hyps", "cluster"}; }
+
+std::string discovery_of(const Settings& settings, const Health& health) {
+  const Device device = cluster_device();
+  const auto problem = [](const std::string& name, const std::string& value) {
+    return Json{{"platform", "binary_sensor"},
+                {"name", name},
+                {"device_class", "problem"},
+                {"value_template", "{{ 'ON' if " + value + " else 'OFF' }}"}};
+  };
+  Json all{{"cluster", problem("cluster", "value_json.faults")}};
+  all["cluster"]["json_attributes_topic"] = topic_of(settings, device, "state");
+  for (const auto& [name, fault] : health.workers) {
+    all[digest_of(name).hex()] =
+        problem("worker " + name, "value_json.workers.get(" + dump(name) + ")");
+  }
+  return discovery_with(settings, device, availability_of(settings, nullptr), std::move(all));
+}
+
+std::string state_of(const Health& health) {
+  return dump({{"faults", health.faults}, {"workers", health.workers}});
 }
 
 Json state_of(const ImageResult& result) {

@@ -1,6 +1,7 @@
 // The topics and payloads of Home Assistant's MQTT discovery. Pure functions.
 #pragma once
 
+#include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <set>
@@ -51,6 +52,16 @@ std::set<std::string> birth_topics(const Settings& settings);
 std::string bridge_topic(const Settings& settings);
 
 std::string discovery_of(const Settings& settings, const Device& device);
+// The cluster's own device has one entity for the whole cluster, and one for each worker.
+struct Health {
+  std::vector<std::string> faults;
+  std::map<std::string, std::string> workers;  // Each one's fault, or an empty text.
+  bool operator==(const Health&) const = default;
+};
+Device cluster_device();
+std::string discovery_of(const Settings& settings, const Health& health);
+std::string state_of(const Health& health);
+
 // The state of the sensors after this result, or null if it has no classes, boxes or text.
 nlohmann::json state_of(const ImageResult& result);
 // The message for a camera's event entity.

@@ -74,6 +74,7 @@ RetainedDevices::Messages RetainedDevices::define(Definitions definitions) {
 }
 
 bool RetainedDevices::is_defined(const std::string& topic, const Announced& device) const {
+  if (topic == topic_of(settings_, cluster_device(), "config")) return true;
   return device.model ? definitions_.models.contains(*device.model)
                       : camera_topics_.contains(topic);
 }

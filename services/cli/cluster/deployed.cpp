@@ -1,7 +1,10 @@
 #include "services/cli/cluster/deployed.hpp"
 
 #include "common/base/file.hpp"
+#include "common/base/printable.hpp"
+#include "common/base/shell_word.hpp"
 #include "common/vision/image/kinds.hpp"
+#include "services/cli/models/model_source.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -108,6 +111,18 @@ SettingTexts given_settings(const DeployOptions& options) {
   });
 }
 
+std::string as_options(const SettingTexts& settings) {
+  DeployOptions any;
+  const SettingTable table = settings_of(any);
+  std::string words;
+  for (const auto& [key, texts] : settings) {
+    const Setting& row = row_of(table, key);
+    for (const std::string& text : texts)
+      words += " " + row.option + (row.holds<bool>() ? "" : " " + shell_word(text));
+  }
+  return printable(words);
+}
+
 Result<bool> Deployed::matches(DeployOptions wanted, const std::set<std::string>& keys) const {
   const std::filesystem::path file = wanted.files.model;
   const std::string& fingerprint = origin.fingerprint;
@@ -192,6 +207,9 @@ std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec) {
   const SettingTexts implied = texts_of(settings_of(shown));
   const SettingTexts given = given_settings(options);
   protocol::ModelOrigin origin{.fingerprint = fingerprint_of(options, digest_of_file_or_folder)};
+  if (names_repository(options.files.model)) {
+    if (const auto source = find_model(options.files.model)) origin.commit = source->commit;
+  }
   for (const Setting& row : settings_of(options)) {
     if (row.texts() != implied.at(row.key))
       origin.arguments[row.key] = given.contains(row.key) ? given.at(row.key) : row.texts();

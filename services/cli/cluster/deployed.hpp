@@ -26,6 +26,8 @@ Result<std::map<std::string, Deployed>> deployed_models(Client& client);
 
 // The settings that differ from their defaults, with absolute paths.
 SettingTexts given_settings(const DeployOptions& options);
+// The settings as the words of a command, each after a space.
+std::string as_options(const SettingTexts& settings);
 
 // Returns the ModelOrigin of a deployment with these options and settings, as JSON.
 std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec);

@@ -124,6 +124,19 @@ Result<reply::ModelDetails> wait_until_routed(Client& client, const std::string&
                                                   name, timeout_s, problem)};
 }
 
+// The models that run this one on their crops are deployed again by the hub, one after the other.
+Status wait_for_users(Client& client, std::chrono::steady_clock::time_point deadline) {
+  for (;; std::this_thread::sleep_for(Milliseconds(200))) {
+    HYPS_TRY(const auto models, reply::list<reply::Model>(client));
+    const auto late = std::ranges::find_if(models, &reply::Model::awaits_second_model);
+    if (late == models.end()) return {};
+    if (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) continue;
+    return Error{
+        ErrorKind::overloaded,
+        late->name + " still uses the former version of its second model: " + late->problem};
+  }
+}
+
 }  // namespace
 
 Status send_deployment(Client& client, const Model& model, Deployment deployment,
@@ -161,6 +174,7 @@ Result<reply::ModelDetails> wait_until_ready(Client& client, const std::string& 
   if (!model)
     return Error{model.error().kind, model.error().message + older_plan_note(client, name)};
   wait_until_loaded(client, name, model->plan, deadline);
+  HYPS_CHECK(wait_for_users(client, deadline));
   return model;
 }
 

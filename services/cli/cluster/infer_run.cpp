@@ -108,10 +108,11 @@ class Inference {
   }
 
   // What determines the results. A role that may not query the hub knows only the model's name.
-  Result<std::string> ask_settings(Milliseconds timeout) {
-    auto model = reply::ask<reply::ModelDetails>(*client_, options_.manner.model, timeout);
+  Result<std::string> ask_settings() {
+    auto model = reply::ask<reply::ModelDetails>(*client_, options_.manner.model);
     if (!model && !is_refusal(model.error())) return model.error();
     if (!model) model = reply::ModelDetails();
+    revision_ = model->revision;
     return dump({options_.manner.model, options_.fps, model->fast && options_.manner.keep_outputs,
                  model->revision, model->weights, model->precision, model->windows, model->then,
                  model->max_crops.value_or(0)});
@@ -127,8 +128,9 @@ class Inference {
   }
 
   Status open_file() {
-    HYPS_TRY(settings_, ask_settings(reply::kTimeout));
-    HYPS_TRY(saved_, ResultFile::open(options_.save, settings_));
+    HYPS_TRY(const std::string settings, ask_settings());
+    HYPS_TRY(saved_, ResultFile::open(options_.save, settings));
+    if (revision_.empty()) revision_ = saved_->revision();
     if (saved_->earlier() == 0) return {};
     fmt::print(stderr, "{} already has {} results, of which {} are failures\n", options_.save,
                saved_->earlier(), saved_->earlier_failures());
@@ -144,6 +146,9 @@ class Inference {
       listener.job_for = [this](const Frames::Frame& frame) {
         return saved_->job_for(frame.name, *frame.data);
       };
+    listener.is_reusable = [this](const reply::Outcome& outcome) {
+      return outcome.is_done() && has_files_revision(outcome);
+    };
     Interview& interview = interview_.emplace(*client_, options_.manner, std::move(listener));
     Status status = interview.run(*frames_, options_.timeout_s);
     if (!saved_ && DeferredSignal::has_arrived()) interview.cancel();
@@ -169,6 +174,23 @@ class Inference {
 
   [[nodiscard]] bool prints() const { return !events_ && (!saved_ || cli_.json()); }
 
+  [[nodiscard]] bool has_files_revision(const reply::Outcome& outcome) const {
+    return revision_.empty() || outcome.revision.empty() || outcome.revision == revision_;
+  }
+
+  // A file holds the results of one revision only.
+  Status check_revision(ImageOutcome& outcome) {
+    if (!has_files_revision(outcome)) {
+      return invalid(fmt::format(
+          "the model was replaced: {0} is for revision {1:.8}, and {2} now has revision {3:.8}. "
+          "Choose another file, or run `hyps rollback {2}` and repeat this command",
+          options_.save, revision_, options_.manner.model, outcome.revision));
+    }
+    if (revision_.empty()) revision_ = outcome.revision;
+    outcome.revision = revision_;
+    return {};
+  }
+
   bool wants(const Frames::Frame& frame) {
     if (!saved_ || saved_->claim(frame.name, frame.data ? *frame.data : Blob())) return true;
     ++unwanted_;
@@ -179,6 +201,8 @@ class Inference {
     if (!frame.data && DeferredSignal::has_arrived())
       return {};  // The signal has ended ffmpeg too.
     HYPS_TRY(auto outcome, reply::read<ImageOutcome>(json));
+    if (saved_) HYPS_CHECK(check_revision(outcome));
+    if (!outcome.revision.empty()) json["revision"] = outcome.revision;
     const auto result = outcome.is_done()
                             ? read_result(json)
                             : invalid(outcome.error.empty() ? "no result" : outcome.error);
@@ -241,9 +265,6 @@ class Inference {
                                        frames_->expected_count() - unwanted_, now));
     if (!saved_ || now - synced_at_ < kSyncPeriod) return {};
     synced_at_ = now;
-    if (const auto settings = ask_settings(kPrintPeriod); settings && *settings != settings_)
-      return invalid("the model was replaced, so the last seconds of " + options_.save +
-                     " may be from the new one; choose another file");
     return saved_->sync();
   }
 
@@ -294,7 +315,7 @@ class Inference {
   RunSummary summary_{printed_at_};
 
   std::optional<ResultFile> saved_;
-  std::string settings_;
+  std::string revision_;  // The one that the file is for, once that is known.
   std::size_t unwanted_ = 0, unsaved_ = 0;
 
   Texts drawn_, inputs_;  // By file.

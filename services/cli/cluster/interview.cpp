@@ -151,8 +151,12 @@ Result<bool> Interview::take(const bus::Message& message) {
   if (!json.is_object() || question == open_.end()) return false;
   // It stays open, so that fewer images are in flight, until ask_again() sends it.
   if (manner_.waits_for_room && is_refused_for_room(json)) return false;
-  // The hub would repeat a stored failure for good, so the image gets one try as a new job.
-  if (question->second.may_be_earlier && reply::state_in(json) != protocol::JobState::done) {
+  const auto is_reusable = [&] {
+    const auto outcome = reply::read<reply::Outcome>(json);
+    return outcome && listener_.is_reusable(*outcome);
+  };
+  // The hub would repeat a stored outcome for good, so the image gets one try as a new job.
+  if (question->second.may_be_earlier && !is_reusable()) {
     auto entry = open_.extract(question);
     entry.key() = entry.mapped().job = random_name();
     entry.mapped().may_be_earlier = false;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "common/api/replies/replies.hpp"
 #include "common/base/memory.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/models/frames.hpp"
@@ -27,6 +28,8 @@ class Interview {
     std::function<Status()> tick;  // It is called at least once a second.
     // If it is set, it names the jobs, so that a repeated command takes over those of this one.
     std::function<std::string(const Frames::Frame&)> job_for = {};
+    // Whether a result that an earlier command has left behind will do for this one.
+    std::function<bool(const reply::Outcome&)> is_reusable = &reply::Outcome::is_done;
   };
 
   struct Manner {

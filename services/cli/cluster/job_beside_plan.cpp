@@ -21,7 +21,7 @@ Result<partition::Plan> plan_of_job(Client& client, const reply::JobDetails& job
   }
   HYPS_TRY(const auto model, reply::ask<reply::ModelDetails>(client, job.model));
   HYPS_TRY(auto plan, partition::plan_from_json(model.plan_json.dump()));
-  if (plan.id().text != job.plan) {
+  if (model.plan != job.plan) {
     return Error{ErrorKind::not_found, "the model's plan has changed since this job ran"};
   }
   return plan;

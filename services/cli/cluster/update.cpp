@@ -12,19 +12,6 @@
 namespace hyps::cli {
 namespace {
 
-// The settings as the words of a command, each after a space.
-std::string as_options(const SettingTexts& settings) {
-  DeployOptions any;
-  const SettingTable table = settings_of(any);
-  std::string words;
-  for (const auto& [key, texts] : settings) {
-    const Setting& row = row_of(table, key);
-    for (const std::string& text : texts)
-      words += " " + row.option + (row.holds<bool>() ? "" : " " + shell_word(text));
-  }
-  return printable(words);
-}
-
 void copy_option(const std::string& key, DeployOptions from, DeployOptions& to) {
   row_of(settings_of(to), key).read(row_of(settings_of(from), key).json());
 }

@@ -16,6 +16,7 @@
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/job_beside_plan.hpp"
+#include "services/cli/cluster/versions.hpp"
 #include "services/cli/models/cut_options.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "services/cli/output/described.hpp"
@@ -65,6 +66,7 @@ Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions
   const std::string& guesses = spec.guesses;
   if (!guesses.empty()) json["guesses"] = guesses;
   fmt::print("{}", cli.json() ? indented(json) + "\n" : page_of(model));
+  if (!cli.json()) fmt::print("\n{}", versions_text(model));
   if (!cli.json() && !guesses.empty()) fmt::print("\n{}\n", printable(guesses, "\n"));
   if (const auto settings = image::parse_preprocess(spec.reading);
       !cli.json() && settings && !settings->is_known)
@@ -84,6 +86,7 @@ Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions
     fmt::print("\n{}", planning::stream_text(plan, placement_of(model.plan, partitions), *devices,
                                              model.durability != "none"));
   }
+  fmt::print("\n{}", measured_text(model.measured));
   if (!options.svg.empty()) {
     HYPS_CHECK(write_file(options.svg, partition::to_svg(plan, workers_of(plan, partitions))));
   }

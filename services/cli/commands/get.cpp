@@ -26,6 +26,7 @@ struct GetOptions {
   std::string folder = ".";
   std::string name;
   bool failed = false;
+  bool in_doubt = false;
   bool draw = false;
   bool save = false;
   EventFilter events;
@@ -41,6 +42,8 @@ std::string problem_of(const Cli& cli, const GetOptions& options) {
   if (options.failed && options.what != "jobs") {
     return "--failed applies only to jobs: hyps get jobs --failed";
   }
+  if (options.in_doubt && (options.what != "jobs" || options.failed))
+    return "--in-doubt applies only to jobs, and not with --failed: hyps get jobs --in-doubt";
   const bool wants_output = options.what == "output";
   const bool wants_events = options.what == "events";
   if (options.draw && !wants_output && !wants_events)
@@ -76,13 +79,15 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
     return get_checkpoints(cli, *client, options.job, options.save ? options.folder : "");
   if (options.draw) return draw_output(cli, *client, options.job, options.folder);
   if (wants_output) return get_outputs(cli, *client, options.job, options.folder);
-  const std::string what = options.failed ? "failed_jobs" : options.what;
+  std::string what = options.failed ? "failed_jobs" : options.what;
+  if (options.in_doubt) what = reply::Job::kInDoubt;
   HYPS_TRY(const auto reply, client->query(what, options.name));
   // Jobs outlive their model; an empty list may be a slip of the pen.
   if (!options.name.empty() && reply.contains(options.what) && reply.at(options.what).empty()) {
     HYPS_CHECK(client->check_model(options.name));
   }
-  HYPS_TRY(const auto text, cli.json() ? indented(reply) + "\n" : shown(options.what, reply));
+  HYPS_TRY(const auto text, cli.json() ? indented(reply) + "\n"
+                                       : shown(options.in_doubt ? what : options.what, reply));
   fmt::print("{}", text);
   return kOk;
 }
@@ -151,6 +156,8 @@ void add_get(Cli& cli) {
   verb.option("--model", &options->name, "Only jobs or partitions of this model");
   verb.flag("--failed", &options->failed,
             "Only failed jobs; their input is kept (hyps describe job, hyps replay)");
+  verb.flag("--in-doubt", &options->in_doubt,
+            "Only jobs that a faulty worker may have computed wrongly (hyps replay --in-doubt)");
   verb.check([&cli, options] { return problem_of(cli, *options); });
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }

@@ -18,12 +18,16 @@
 #include "common/plan/render/plan_views.hpp"
 #include "services/cli/chaos/load.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/cluster/added_workers.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/compared_plans.hpp"
+#include "services/cli/cluster/deployed_network.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/commands/options.hpp"
+#include "services/cli/local/scratch_folder.hpp"
 #include "services/cli/models/guesses.hpp"
 #include "services/cli/models/pictures.hpp"
+#include "services/cli/output/described.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
 
@@ -181,19 +185,58 @@ Result<int> compare(const Cli& cli, const PlanOptions& options, const Model& mod
   return kOk;
 }
 
+// A name that is no file's may be that of a deployed model.
+std::optional<reply::ModelDetails> find_deployed(const Cli& cli, const PlanOptions& options,
+                                                 std::unique_ptr<Client>& client) {
+  const std::string& name = options.files.model;
+  std::error_code ignored;
+  if (!is_valid_name(name) || name.ends_with(".onnx") || std::filesystem::exists(name, ignored))
+    return std::nullopt;
+  auto connected = connect_client(cli, Milliseconds(options.for_cluster ? 5000 : 1000));
+  if (!connected) return std::nullopt;
+  client = std::move(*connected);
+  auto model = reply::ask<reply::ModelDetails>(*client, name);
+  return model ? std::optional(std::move(*model)) : std::nullopt;
+}
+
+Result<Model> load_deployed(Client& client, const reply::ModelDetails& deployed,
+                            const std::filesystem::path& folder, PlanOptions& options) {
+  const ModelFiles& files = options.files;
+  if (options.measure || !files.inputs.empty() || files.weights != "full" ||
+      files.precision != "fp32")
+    return invalid("--measure, --input, --weights and --precision need the model's file");
+  if (!deployed.windows.empty() || !deployed.then.empty()) {
+    return invalid(deployed.name +
+                   " has windows or second models, so each worker runs whole networks, and there "
+                   "is nothing to plan");
+  }
+  // With a memory size, the question is about other devices than the cluster's.
+  options.for_cluster = options.for_cluster || options.cut.memory.empty();
+  if (options.for_cluster) HYPS_CHECK(plan_as_deployed(deployed, folder, options.cut));
+  return fetch_network(client, deployed, folder);
+}
+
 Result<int> run(const Cli& cli, PlanOptions options) {
   if (!options.svg.empty() || !options.chart.empty()) {
     HYPS_CHECK(check_outputs(
         {options.svg, options.chart},
         options.files.paths({options.cut.plan_file, options.image, options.profile})));
   }
-  HYPS_TRY(const Model model, load_model(options.files, options.cut));
+  std::unique_ptr<Client> client;
+  const auto deployed = find_deployed(cli, options, client);
+  std::optional<ScratchFolder> scratch;
+  HYPS_TRY(const Model model, deployed ? load_deployed(*client, *deployed,
+                                                       scratch.emplace("hyps-plan").path(), options)
+                                       : load_model(options.files, options.cut));
   warn_of_unused_windows(model);
   HYPS_CHECK(check_no_payload(model));
-  std::unique_ptr<Client> client;
+  std::size_t present = 0;
   if (options.for_cluster) {
-    HYPS_TRY(client, connect_client(cli, Milliseconds(5000)));
+    if (!client) {
+      HYPS_TRY(client, connect_client(cli, Milliseconds(5000)));
+    }
     HYPS_TRY(options.cut.devices, planning_devices(*client, model.name, model.graph));
+    present = options.cut.devices.size();
     if (options.cut.workers > 0) {
       if (options.measure) return invalid("--measure needs real workers; omit --workers");
       HYPS_CHECK(add_alike(static_cast<std::size_t>(options.cut.workers), options.cut.devices));
@@ -255,6 +298,10 @@ Result<int> run(const Cli& cli, PlanOptions options) {
       plan.objective == partition::Objective::latency && options.cut.is_automatic();
   fmt::print("{}{}", schedule_text(slots),
              throughput_text(plan, planning::place_alone(plan, devices, under_load), devices));
+  if (present > 0 && present < devices.size())
+    fmt::print("\n{}", gain_text(model, options.cut, present));
+  if (deployed && deployed->measured)
+    fmt::print("\nThe present cluster:\n{}", measured_text(deployed->measured));
   return kOk;
 }
 
@@ -264,7 +311,9 @@ void add_plan(Cli& cli) {
   auto options = std::make_shared<PlanOptions>();
   const Arguments verb =
       cli.add_verb("plan", "Show how a model would be cut into partitions", true);
-  verb.option("model", &options->files.model, kModelHelp).required();
+  verb.option("model", &options->files.model,
+              std::string(kModelHelp) + ", or the name of a deployed model")
+      .required();
   add_options(verb, input_settings(options->files));
   add_options(verb, settings_of(options->cut));
   verb.flag(

@@ -120,7 +120,8 @@ Result<partition::Plan> plan_with(const Model& model, const CutOptions& options)
   const planning::Strategy strategy = planning::strategy_named(options.strategy);
   const bool by_hand = !options.threshold.empty() || !options.cut_after.empty() ||
                        !options.slices.empty() || !options.tiles.empty();
-  HYPS_TRY(const planning::Wishes wishes, wishes_of(options));
+  HYPS_TRY(planning::Wishes wishes, wishes_of(options));
+  wishes.replication = options.replication;
   const bool is_for_devices = options.names_workers() || objective > Objective::throughput;
   if (is_for_devices && (by_hand || devices.empty())) {
     return Error{ErrorKind::invalid,
@@ -130,7 +131,9 @@ Result<partition::Plan> plan_with(const Model& model, const CutOptions& options)
                            "give their number with --workers"};
   }
   if (!devices.empty() && !by_hand) {
-    return planning::plan_for(model.graph, model.name, devices, objective, strategy, wishes);
+    auto plan = planning::plan_for(model.graph, model.name, devices, objective, strategy, wishes);
+    if (plan && options.replication.replicas > 1) partition::replicate(*plan, options.replication);
+    return plan;
   }
   partition::Request request;
   request.model_name = model.name;

@@ -22,6 +22,9 @@ struct CutOptions {
   std::string forbidden;                  // "w1:w3"
   std::string tiers;                      // "w1,w2"
   std::vector<planning::Device> devices;  // the cluster's; empty: those that `workers` says
+  // These two come from a deployed model.
+  partition::Replication replication = {};
+  bool plan_has_copies = false;
 
   [[nodiscard]] bool given() const { return !memory.empty() || workers > 0 || !is_automatic(); }
   // Whether the planner is free to choose the cuts.
@@ -30,7 +33,8 @@ struct CutOptions {
            plan_file.empty() && !names_workers();
   }
   [[nodiscard]] planning::Deployment deployment() const {
-    return {.has_constraints = names_workers(), .has_manual_cuts = !is_automatic()};
+    return {.has_constraints = names_workers(),
+            .has_manual_cuts = !is_automatic() && !plan_has_copies};
   }
   // Whether its partitions are for certain workers.
   [[nodiscard]] bool names_workers() const {

@@ -186,7 +186,9 @@ Result<ModelSource> find_in_repository(const std::string& reference) {
   HYPS_CHECK(is_safetensors(file) ? fetch_safetensors(repository, name)
                                   : fetch_export(repository, file));
   HYPS_CHECK(repository.keep_for_offline_use());
-  return source_in(repository.folder(), file, name.substr(name.find('/') + 1));
+  ModelSource source = source_in(repository.folder(), file, name.substr(name.find('/') + 1));
+  source.commit = repository.commit();
+  return source;
 }
 
 }  // namespace

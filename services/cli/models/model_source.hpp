@@ -13,6 +13,7 @@ struct ModelSource {
   // The ONNX file. With safetensors there is none, but the settings still lie beside this path.
   std::filesystem::path file;
   bool has_safetensors = false;
+  std::string commit = {};  // Only a model from Hugging Face has one.
 };
 
 bool names_repository(const std::string& model);

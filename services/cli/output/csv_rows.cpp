@@ -96,7 +96,8 @@ class CsvRows : public RowFormat {
     own.insert({{"key", key},
                 {"state", outcome.is_done() ? "done" : "failed"},
                 {"image", csv_cell(outcome.image)},
-                {"error", csv_cell(outcome.error)}});
+                {"error", csv_cell(outcome.error)},
+                {"revision", csv_cell(outcome.revision)}});
     for (const char* name : kFractions) {
       std::ranges::replace(own[name], '.', decimal_mark_.value_or('.'));
     }
@@ -120,6 +121,10 @@ class CsvRows : public RowFormat {
       if (const std::size_t at = number.find_last_of(".,"); at != number.npos)
         decimal_mark_ = number[at];
     }
+  }
+
+  [[nodiscard]] std::string revision_of(const std::string& record) const override {
+    return word_in_cell(cell(cells_of(record, separator_), "revision"));
   }
 
   [[nodiscard]] std::string image_of(const std::string& record) const override {

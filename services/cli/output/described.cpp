@@ -6,6 +6,7 @@
 
 #include <ctime>
 
+#include "common/api/replies/story.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/wrap.hpp"
 #include "common/vision/types/codec.hpp"
@@ -69,6 +70,24 @@ std::string reputation_fact(const reply::Reputation& votes) {
   return fact("reputation", text);
 }
 
+std::string bottleneck_text(const reply::Measured& measured) {
+  using enum reply::Measured::Limit;
+  Texts saturated;
+  Texts shares;
+  for (const auto& [worker, share] : measured.busy) {
+    if (share >= reply::Measured::kSaturated) saturated.push_back(worker);
+    shares.push_back(fmt::format("{} {:.0f} %", worker, 100 * share));
+  }
+  const std::map<reply::Measured::Limit, std::string> limits{
+      {workers, "the computing on " + reply::in_words(saturated)},
+      {hub, "the hub's processor"},
+      {disk, "the hub's disk"},
+      {transfers, "the transfers through the broker, or one partition's wait for another"},
+      {senders, "the sender, which has too few images on their way at a time"}};
+  return fmt::format("The measured bottleneck is {}. Time spent computing: {}.",
+                     limits.at(measured.limited_by), fmt::join(shares, ", "));
+}
+
 }  // namespace
 
 std::string page_of(const reply::Worker& worker) {
@@ -84,6 +103,10 @@ std::string page_of(const reply::Worker& worker) {
   page += partitions_fact(worker);
   page += fact("tasks", fmt::format("{} in progress, {} done", worker.tasks, worker.done));
   page += reputation_fact(worker.reputation);
+  if (const auto& time = worker.reputation.checked_unix_ms) {
+    page += fact("checks", fmt::format("{} passed, the latest at {}", worker.reputation.checks,
+                                       time_text(*time)));
+  }
   if (worker.weight_faults > 0)
     page += fact("faults", fmt::format("{} found in its loaded weights", worker.weight_faults));
   return page;
@@ -112,6 +135,16 @@ std::string page_of(const reply::ModelDetails& model) {
   return page + fact("then", fmt::to_string(fmt::join(model.then, "; ")));
 }
 
+std::string measured_text(const std::optional<reply::Measured>& measured) {
+  constexpr std::int64_t kRecentMs = 5000;
+  if (!measured) return "Measured under load: nothing yet, because this plan has had no backlog.\n";
+  const std::string when =
+      measured->age_ms < kRecentMs ? "" : ", " + reply::duration_text(measured->age_ms) + " ago";
+  return fmt::format("Measured under load: {:.2f} frames per second{}\n", measured->images_per_s,
+                     when) +
+         wrapped("", printable(bottleneck_text(*measured)));
+}
+
 std::string page_of(const reply::JobDetails& job) {
   std::string state = enum_name(job.state);
   if (job.is_done() && job.latency_ms) state += fmt::format(" in {} ms", *job.latency_ms);
@@ -121,7 +154,9 @@ std::string page_of(const reply::JobDetails& job) {
   page += fact("error", job.error);
   for (const std::string& reason : job.waits_for) page += fact("waits for", reason);
   page += fact("replaced by", job.superseded_by);
+  page += fact("doubt", job.in_doubt ? "a worker that has turned out to be faulty took part" : "");
   page += fact("model", job.model);
+  page += fact("revision", job.revision);
   page += fact("image", job.name);
   page += fact("source", job.source);
   page += fact("accepted", time_text(job.accepted_unix_ms));

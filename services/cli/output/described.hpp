@@ -11,4 +11,7 @@ std::string page_of(const reply::Worker& worker);
 std::string page_of(const reply::ModelDetails& model);
 std::string page_of(const reply::JobDetails& job);
 
+// The rate under load, and its bottleneck.
+std::string measured_text(const std::optional<reply::Measured>& measured);
+
 }  // namespace hyps::cli

@@ -39,6 +39,12 @@ class JsonRows : public RowFormat {
                        outcome.is_done() ? "done" : "failed", dump(result).substr(1));
   }
 
+  [[nodiscard]] std::string revision_of(const std::string& record) const override {
+    return record.find(R"("revision":)") == record.npos
+               ? ""
+               : text_in(parse_json_or_discard(record), "revision");
+  }
+
   [[nodiscard]] std::string image_of(const std::string& record) const override {
     const auto row = reply::read<ImageOutcome>(parse_json_or_discard(record));
     return row ? row->image : "";

@@ -24,12 +24,12 @@ std::string size_text(std::uint64_t bytes) {
 }
 
 std::string shown(const reply::Votes& votes) {
-  Table workers({"WORKER", "AGREEMENTS", "IN A ROW", "LIES", "QUARANTINED"});
+  Table workers({"WORKER", "AGREEMENTS", "IN A ROW", "LIES", "QUARANTINED", "CHECKS PASSED"});
   for (const auto& w : votes.workers) {
     workers.add({w.worker, to_string(w.agreements),
                  to_string(w.agreements_in_a_row) +
                      (w.agreements_needed ? " of " + to_string(*w.agreements_needed) : ""),
-                 to_string(w.lies), w.quarantined ? "yes" : "no"});
+                 to_string(w.lies), w.quarantined ? "yes" : "no", to_string(w.checks)});
   }
   Table checks({"SPOT CHECK", "IMAGE", "OUTCOME", "LIARS", "TOOK PART", "DETAIL"});
   for (const auto& c : votes.spot_checks) {
@@ -37,6 +37,19 @@ std::string shown(const reply::Votes& votes) {
         {c.model, to_string(c.image), c.outcome, names(c.liars), names(c.took_part), c.detail});
   }
   return cli::shown(votes.verdicts) + "\n" + workers.text() + "\n" + checks.text();
+}
+
+std::string doubts_text(const std::vector<reply::Job>& jobs) {
+  if (jobs.empty()) return "No job is in doubt.\n";
+  Table table({"JOB", "MODEL", "FINISHED", "IMAGE KEPT", "ANSWER", "SOURCE", "PICTURE"});
+  for (const reply::Job& job : jobs) {
+    const std::time_t time = job.finished_unix_ms.value_or(0) / 1000;
+    table.add({job.job, job.model, fmt::format("{:%m-%d %T}", fmt::localtime(time)),
+               job.input_kept ? "yes" : "no", answer_text(job), job.source, job.name});
+  }
+  table.drop_if_empty("SOURCE");
+  table.drop_if_empty("PICTURE");
+  return table.text();
 }
 
 // "1.1/4.6": from the worker and to it.
@@ -327,6 +340,10 @@ Result<std::string> shown(const std::string& what, const Json& json) {
   if (what == "workers") return show(reply::read<std::vector<reply::Worker>>(json, key));
   if (what == "models") return show(reply::read<std::vector<reply::Model>>(json, key));
   if (what == "jobs") return show(reply::read<std::vector<reply::Job>>(json, key));
+  if (what == reply::Job::kInDoubt) {
+    HYPS_TRY(const auto jobs, reply::read<std::vector<reply::Job>>(json, reply::Job::kList));
+    return doubts_text(jobs);
+  }
   if (what == "partitions") return show(reply::read<std::vector<reply::Copy>>(json, key));
   if (what == "incidents") return show(reply::read<std::vector<reply::Incident>>(json, key));
   if (what == "votes") return show(reply::read<reply::Votes>(json));

@@ -221,7 +221,9 @@ Result<std::optional<ResultFile::Row>> ResultFile::parse_row(const std::string& 
     return invalid(fmt::format("{} is damaged after {} results; repair or delete the next line",
                                path_, earlier_));
   if (!row->key.starts_with(prefix_))
-    return invalid(path_ + " is from another model or other options; choose another file");
+    return invalid(
+        path_ +
+        " is from another model, another version of it or other options; choose another file");
   return std::optional(
       Row{*key,
           {static_cast<std::uint32_t>(*version >> 32U), static_cast<std::uint32_t>(*version)},
@@ -277,6 +279,7 @@ Status ResultFile::read_records() {
     if (!row) continue;
     if (earlier_ == 0 && !needs_line_break) line_break_ = reader.line_break();
     format_->imitate(record);
+    if (revision_.empty()) revision_ = format_->revision_of(record);
     positions_.emplace_back(row->version.content, reader.record_begin());
     Image& image = images_[row->key];
     if (!image.saved) ++earlier_;

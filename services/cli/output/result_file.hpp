@@ -40,6 +40,8 @@ class ResultFile {
   // Every command that continues this file gives the same job ID to the same image.
   [[nodiscard]] std::string job_for(const std::string& image, const Blob& data) const;
 
+  // The model's revision in the first row that names one, or an empty text.
+  [[nodiscard]] const std::string& revision() const { return revision_; }
   [[nodiscard]] std::size_t earlier() const { return earlier_; }
   [[nodiscard]] std::size_t earlier_failures() const { return earlier_failures_; }
   [[nodiscard]] std::size_t replaced() const { return replaced_; }
@@ -92,6 +94,7 @@ class ResultFile {
   std::filesystem::path folder_, working_folder_;
   std::string prefix_;  // Every key begins with it.
   std::string identity_;
+  std::string revision_;
   Descriptor file_;
   std::unique_ptr<RowFormat> format_;
   std::string separator_;  // Only CSV has one.

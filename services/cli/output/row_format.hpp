@@ -31,6 +31,8 @@ class RowFormat {
 
   // Makes later rows resemble this one.
   virtual void imitate(const std::string& /*record*/) {}
+  // It is empty if the row names none.
+  [[nodiscard]] virtual std::string revision_of(const std::string& record) const = 0;
   [[nodiscard]] virtual std::string image_of(const std::string& record) const = 0;
   [[nodiscard]] virtual std::string renamed(const std::string& record, const std::string& key,
                                             const std::string& image) const = 0;
@@ -44,7 +46,7 @@ class RowFormat {
 std::unique_ptr<RowFormat> json_rows();
 
 inline constexpr std::string_view kCsvHeader =
-    "key,state,image,label,score,objects,labels,findings,error,probability,possibly_cut";
+    "key,state,image,label,score,objects,labels,findings,error,probability,possibly_cut,revision";
 inline constexpr std::string_view kCsvSeparators = ",;\t|";
 
 // The separator with which the header has the column `key`, and `state` or `image`.

@@ -57,8 +57,8 @@ class Api {
   Result<ModelPtr> default_detector(const Call& call);
   Result<std::vector<std::string>> detectors_for(const Call& call);
   Result<Json> run_job(const Call& call, const DeployedModel& model, const Blob& payload);
-  Result<std::vector<cnn::Tensor>> run_tensors(const Call& call, const DeployedModel& model,
-                                               const TensorRequest& request);
+  Result<TensorResult> run_tensors(const Call& call, const DeployedModel& model,
+                                   const TensorRequest& request);
 
   client::Client& client_;
   Catalog& catalog_;

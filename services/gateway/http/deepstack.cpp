@@ -66,6 +66,9 @@ Json detection_reply(const ImageResult& result, double min_confidence) {
              {"analysisRoundTripMs", ms}};
   counts.windows = result.windows;
   counts.crops = result.crops;
+  for (const auto& entry : result.other) {
+    if (entry.first == "revision") counts.other.push_back(entry);
+  }
   reply.update(parse_json(to_json_text(counts)));
   return reply;
 }

@@ -218,10 +218,12 @@ Result<TensorRequest> parse_tensor_request(const DeployedModel& model, const Blo
 }
 
 http::Reply tensor_reply(const DeployedModel& model, const TensorRequest& request,
-                         const std::vector<cnn::Tensor>& tensors) {
+                         const TensorResult& result) {
+  const std::vector<cnn::Tensor>& tensors = result.tensors;
   http::Reply reply{200,
-                    fmt::format(R"({{"model_name":{},"model_version":"1","id":{},"outputs":[)",
-                                dump(model.name), dump(request.id)),
+                    fmt::format(R"({{"model_name":{},"model_version":"1","id":{},)"
+                                R"("parameters":{{"revision":{}}},"outputs":[)",
+                                dump(model.name), dump(request.id), dump(result.revision)),
                     "application/json"};
   std::vector<Blob> binary;
   for (std::size_t i = 0; i < tensors.size(); ++i) {

@@ -23,8 +23,12 @@ Json model_configuration(const DeployedModel& model);  // Triton's extension.
 // `json_length` is the header Inference-Header-Content-Length, or empty. Errors: invalid.
 Result<TensorRequest> parse_tensor_request(const DeployedModel& model, const Blob& body,
                                            const std::string& json_length);
+struct TensorResult {
+  std::vector<cnn::Tensor> tensors;
+  std::string revision = {};
+};
 // REQUIRES: one tensor for each of request.outputs.
 http::Reply tensor_reply(const DeployedModel& model, const TensorRequest& request,
-                         const std::vector<cnn::Tensor>& tensors);
+                         const TensorResult& result);
 
 }  // namespace hyps::gateway

@@ -128,8 +128,8 @@ Result<Json> Api::run_job(const Call& call, const DeployedModel& model, const Bl
                   options_.deadline_ms)};
 }
 
-Result<std::vector<cnn::Tensor>> Api::run_tensors(const Call& call, const DeployedModel& model,
-                                                  const TensorRequest& request) {
+Result<TensorResult> Api::run_tensors(const Call& call, const DeployedModel& model,
+                                      const TensorRequest& request) {
   HYPS_TRY(const Json outcome, run_job(call, model, request.payload));
   HYPS_CHECK(check_outcome(outcome));
   std::map<std::string, cnn::Shape> shapes;  // They can depend on the data.
@@ -142,7 +142,7 @@ Result<std::vector<cnn::Tensor>> Api::run_tensors(const Call& call, const Deploy
                             (call.deadline - runtime::now().steady) / 3));
     tensors.push_back({value.type, shapes[value.name], std::move(data)});
   }
-  return tensors;
+  return TensorResult{std::move(tensors), outcome.value("revision", "")};
 }
 
 }  // namespace hyps::gateway

@@ -16,8 +16,11 @@ namespace {
 
 // Returns an empty string if the worker holds a partition.
 std::string why_unused(const State& s, const Worker& worker) {
+  const auto is_for_checks = [&](const protocol::AssignedPartition& part) {
+    return s.checks.is_held(worker.info.id, {part.plan, part.partition});
+  };
   if (!abilities_of(worker).holds_partitions || !worker.assigned ||
-      !worker.assigned->partitions.empty())
+      !std::ranges::all_of(worker.assigned->partitions, is_for_checks))
     return {};
   if (worker.draining) return "drained. Run `hyps drain --undo WORKER` to use one again.";
   if (s.workers.is_quarantined(worker.info.id)) {

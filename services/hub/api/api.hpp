@@ -1,6 +1,7 @@
 // What the API's handlers share. They read the core's state, and cannot change it.
 #pragma once
 
+#include "services/hub/api/alerts.hpp"
 #include "services/hub/api/backup.hpp"
 #include "services/hub/api/camera_events.hpp"
 #include "services/hub/api/client_records.hpp"
@@ -19,6 +20,7 @@ struct Api {
   ClientRecords records{io};
   CameraEvents events{state, io};
   Incidents incidents{state, io};
+  Alerts alerts{state, io};
   Stills stills{state, io};
   static constexpr std::int64_t kQueryBurstSeconds = 4;
   Allowance queries_by_topic{kQueryBurstSeconds};

@@ -4,6 +4,7 @@
 
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <utility>
 
 #include "common/base/json.hpp"
@@ -137,6 +138,7 @@ void HomeAssistant::publish_picture(const Line& line, std::string jpeg) {
 void HomeAssistant::tell_last_answers() {
   if (s_.config.home_assistant.empty()) return;
   io_.publish(bridge_topic(sensor_settings(s_.config)), "1", true);
+  shown_health_.reset();
   restore_sensors();
   forget_last_answers();
   for (auto& [line, source] : sources_) {
@@ -221,6 +223,25 @@ void HomeAssistant::tick(const ClientRecords& records) {
     if (const auto* model = s_.models.find(line.first)) check_watched_labels(*model);
   }
   tell_next_picture(records);
+}
+
+void HomeAssistant::show_health(const std::function<home_assistant::Health()>& ask) {
+  constexpr Milliseconds kPeriod{2000};
+  if (s_.config.home_assistant.empty() || !io_.is_connected() || s_.now.steady < next_health_)
+    return;
+  next_health_ = s_.now.steady + kPeriod;
+  // A hub that has just started does not know yet which of its workers are there.
+  const bool is_known = std::ranges::all_of(s_.workers.devices(), &Worker::known);
+  if (!is_known && s_.now.unix_ms - s_.tally.started_unix_ms < kTimeToReconnect.count()) return;
+  const home_assistant::Settings settings = sensor_settings(s_.config);
+  const home_assistant::Device device = home_assistant::cluster_device();
+  const home_assistant::Health health = ask();
+  const auto before = std::exchange(shown_health_, health);
+  if (!before ||
+      !std::ranges::equal(before->workers | std::views::keys, health.workers | std::views::keys))
+    publish({topic_of(settings, device, "config"), discovery_of(settings, health), true});
+  if (before != health)
+    publish({topic_of(settings, device, "state"), home_assistant::state_of(health), true});
 }
 
 std::set<std::string> HomeAssistant::label_warnings() const {

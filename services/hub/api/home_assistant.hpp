@@ -34,6 +34,8 @@ class HomeAssistant {
   void forget_last_answers();
   // Updates the sensors, checks their labels and publishes a thumbnail.
   void tick(const ClientRecords& records);
+  // Publishes the health of the cluster and its workers if it has changed. It asks only at times.
+  void show_health(const std::function<home_assistant::Health()>& ask);
   // Warnings about watched labels that a model lacks.
   [[nodiscard]] std::set<std::string> label_warnings() const;
   // Counts Home Assistant's birth messages on a custom topic, to which gateways do not subscribe.
@@ -75,6 +77,8 @@ class HomeAssistant {
   std::deque<Picture> pictures_due_;
   Milliseconds picture_told_{0};
   std::uint64_t births_ = 0;
+  std::optional<home_assistant::Health> shown_health_;
+  Milliseconds next_health_{0};
 };
 
 }  // namespace hyps::hub

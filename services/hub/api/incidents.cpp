@@ -1,10 +1,12 @@
 #include "services/hub/api/incidents.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/verification/reputations.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -21,7 +23,27 @@ constexpr Milliseconds kLongestBurstPause{86'400'000};
 constexpr Milliseconds kLongestExcuse{600'000};  // For cameras, gateways and accelerators.
 constexpr Milliseconds kLately{600};             // A worker sends three heartbeats in this time.
 
+constexpr const char* kCamera = "the camera ";
+
 using Of = Outage::Of;
+
+// A camera's problem can change while it lasts.
+std::string alert_key(const std::string& subject, const std::string& trouble) {
+  return subject.starts_with(kCamera) ? subject : subject + trouble;
+}
+
+std::string doubt_sentence(const State& s, const WorkerId& worker) {
+  const auto count = std::ranges::count_if(s.finished, [&](const auto& entry) {
+    const JobSummary& job = entry.second.summary;
+    return std::ranges::count(job.makers, worker) > 0 && is_in_doubt(s, job);
+  });
+  if (count == 0) return {};
+  const std::int64_t from = s.workers.reputation(worker).doubted_from_unix_ms;
+  return fmt::format(" {} are in doubt; see `hyps get jobs --in-doubt`.",
+                     from == 0 ? "It had passed no check, so all of its results"
+                               : fmt::format("Its results since {:%Y-%m-%d %H:%M:%S} UTC",
+                                             fmt::gmtime(static_cast<std::time_t>(from / 1000))));
+}
 
 const char* loss_text(Loss loss) {
   if (loss == Loss::crashed) return " crashed or was stopped.";
@@ -47,7 +69,8 @@ void Incidents::restore(const std::string& record) {
   } catch (const nlohmann::json::exception&) {
     io_.log(Log::Level::error, "record.damaged", {{"record", kIncidents}});
   }
-  add("the hub has restarted, or another control node has taken over", false);
+  raise("restart", "the hub has restarted, or another control node has taken over",
+        /*has_end=*/false, /*is_failure=*/false);
   if (!s_.config.control_name.empty())
     cause = "The hub on " + s_.config.control_name + " took over.";
   begin_recovery({}, cause);
@@ -63,6 +86,38 @@ void Incidents::add(std::string text, bool is_failure) {
   needs_write_ = true;
 }
 
+void Incidents::raise(const std::string& key, std::string text, bool has_end, bool is_failure) {
+  add(text, is_failure);
+  raised_[key] = {added_, {std::move(text), {}, has_end, key.starts_with(kCamera)}};
+}
+
+Troubles Incidents::take_troubles() {
+  constexpr Milliseconds kBurstGap{60'000};
+  Troubles troubles;
+  // Those from before a restart of the hub have not been raised by this process.
+  for (const auto& [subject, trouble] : troubles_) {
+    troubles[alert_key(subject, trouble)] = {.text = subject + trouble,
+                                             .is_of_camera = subject.starts_with(kCamera)};
+  }
+  std::set<std::size_t> lasting;
+  for (const auto& [of, open] : outages_) lasting.insert(open.number);
+  for (const auto& [kind, burst] : bursts_) {
+    if (s_.now.steady - burst.last < kBurstGap) lasting.insert(burst.number);
+  }
+  for (auto& [key, raised] : raised_) {
+    const bool is_recovering = recoveries_.contains(raised.number) && !raised.trouble.has_end;
+    if (added_ - raised.number < incidents_.size())
+      raised.trouble.story = numbered(raised.number).story;
+    if (std::exchange(raised.is_new, false) || is_recovering || lasting.contains(raised.number) ||
+        troubles.contains(key))
+      troubles[key] = raised.trouble;
+  }
+  std::erase_if(raised_, [&](const auto& entry) {
+    return !troubles.contains(entry.first) && added_ - entry.second.number >= kMaxIncidents;
+  });
+  return troubles;
+}
+
 void Incidents::retell(std::size_t number, const std::string& story) {
   if (added_ - number >= incidents_.size()) return;
   if (std::exchange(numbered(number).story, story) != story) needs_write_ = true;
@@ -70,9 +125,10 @@ void Incidents::retell(std::size_t number, const std::string& story) {
 
 // ---- Outages ------------------------------------------------------------------------------------
 
-void Incidents::begin_outage(Of of, std::string text, std::string cause, Milliseconds began) {
+void Incidents::begin_outage(Of of, const std::string& text, std::string cause,
+                             Milliseconds began) {
   if (outages_.contains(of)) return;
-  add(std::move(text), true);
+  raise(text, text, /*has_end=*/of != Of::hub);
   incidents_.front().unix_ms -= (s_.now.steady - began).count();
   outages_.emplace(of, OpenOutage{added_, {of, std::move(cause), began}});
   follow_outages();
@@ -221,9 +277,9 @@ void Incidents::count_lost_images(protocol::JobState state, const Failure& failu
   Burst& burst = bursts_[{state, failure.code}];
   const Milliseconds quiet = s_.now.steady - burst.last;
   if (burst.count == 0 || quiet > burst.pause || added_ - burst.number >= kMaxIncidents) {
-    add(fmt::format("{}: {}", is_refusal ? "images are refused" : "jobs fail",
-                    enum_name(failure.code)),
-        true);
+    const std::string text = fmt::format("{}: {}", is_refusal ? "images are refused" : "jobs fail",
+                                         enum_name(failure.code));
+    raise(text, text, /*has_end=*/true);
     // A sender that repeats its mistake now and then must not displace all other incidents.
     const bool is_new = burst.count == 0 || quiet > kLongestBurstPause;
     burst = {.number = added_,
@@ -249,7 +305,7 @@ void Incidents::count_lost_subscribers(const std::string& what) {
   Burst& burst = lost_subscribers_;
   if (burst.count == 0 || s_.now.steady - burst.last > kBurstPause ||
       added_ - burst.number >= kMaxIncidents) {
-    add("results are no longer kept for a subscriber", true);
+    raise("subscriber", "results are no longer kept for a subscriber", /*has_end=*/false);
     burst = {.number = added_};
   }
   burst.last = s_.now.steady;
@@ -265,7 +321,7 @@ void Incidents::take(const Notice& notice) {
     return count_lost_images(protocol::JobState::refused, {notice.code, notice.what}, 1);
   if (notice.kind == results_lost) return count_lost_subscribers(notice.what);
   if (notice.kind == weights_changed) {
-    add(id.text + " found a changed weight", true);
+    raise("weight " + id.text, id.text + " found a changed weight", /*has_end=*/false);
     return retell(added_, notice.what);
   }
   if (notice.kind == worker_lost || notice.kind == worker_wrong) {
@@ -275,7 +331,7 @@ void Incidents::take(const Notice& notice) {
     const std::size_t before = added_;
     if (worker->online && s_.workers.is_quarantined(id)) compare(id.text, kQuarantined, troubles_);
     if (added_ == before) return;
-    begin_recovery(id, id.text + " " + notice.what + ".");
+    begin_recovery(id, id.text + " " + notice.what + "." + doubt_sentence(s_, id));
     const JobSummary* job = s_.find_summary(notice.job);
     if (job != nullptr && !is_internal(*job)) name_job(incidents_.front(), job->id);
     return;
@@ -326,7 +382,9 @@ void Incidents::compare(const std::string& subject, const std::optional<std::str
   const std::string before = known == troubles_.end() ? "" : known->second;
   const std::string now = trouble.value_or(before);
   if (!now.empty()) troubles[subject] = now;
-  if (now != before) add(subject + (now.empty() ? " is back" : now), !now.empty());
+  if (now == before) return;
+  if (now.empty()) return add(subject + " is back", false);
+  raise(alert_key(subject, now), subject + now, /*has_end=*/true);
 }
 
 void Incidents::compare_all() {
@@ -349,6 +407,11 @@ void Incidents::compare_all() {
     const bool is_clear = worker.known && !excused_.contains(id);
     compare(id.text, is_clear ? std::optional<std::string>(trouble) : std::nullopt, troubles);
   }
+  for (const auto& [id, dispute] : s_.checks.disputes) {
+    const std::size_t before = added_;
+    compare("the results of " + id.text, " are disputed", troubles);
+    if (added_ != before) retell(added_, dispute + ".");
+  }
   for (const auto& [name, accelerator] : s_.accelerators) {
     std::optional<std::string> trouble;
     if (accelerator.is_serving()) trouble = "";
@@ -366,7 +429,7 @@ void Incidents::compare_all() {
     if (camera.state == protocol::CameraState::online) trouble = "";
     if (camera.state == protocol::CameraState::failed && !excuses_all)
       trouble = ": " + camera.problem;
-    compare("the camera " + name, trouble, troubles);
+    compare(kCamera + name, trouble, troubles);
   }
   for (const bus::Announcement::Node& node : s_.control.nodes) {
     compare("the control node " + node.name, node.state == "offline" ? kOffline : "", troubles);

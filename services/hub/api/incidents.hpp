@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "services/hub/api/alert_policy.hpp"
 #include "services/hub/api/outage.hpp"
 #include "services/hub/api/recovery.hpp"
 
@@ -28,6 +29,8 @@ class Incidents {
   bool watch_services();
   // Call it after each round, so that a quick recovery gets its exact time.
   void time_recoveries();
+  // The incidents that last, and those that have begun since the previous call.
+  Troubles take_troubles();
   [[nodiscard]] std::vector<reply::Incident> latest(std::size_t count) const;
   // The jobs to which the latest incidents link.
   [[nodiscard]] const std::set<JobId>& named_jobs() const { return named_jobs_; }
@@ -43,14 +46,21 @@ class Incidents {
     Milliseconds last{0};
     Milliseconds pause{0};  // A longer one ends the incident.
   };
+  struct Raised {
+    std::size_t number = 0;
+    Trouble trouble;
+    bool is_new = true;
+  };
   struct OpenOutage {
     std::size_t number = 0;
     Outage outage;
   };
 
   void add(std::string text, bool is_failure);
+  // Adds an incident that the alerts know by this key.
+  void raise(const std::string& key, std::string text, bool has_end, bool is_failure = true);
   void retell(std::size_t number, const std::string& story);
-  void begin_outage(Outage::Of of, std::string text, std::string cause, Milliseconds began);
+  void begin_outage(Outage::Of of, const std::string& text, std::string cause, Milliseconds began);
   void end_outage(Outage::Of of);
   void excuse(const WorkerId& worker);
   void watch_network(const WorkerId& lost);
@@ -79,6 +89,7 @@ class Incidents {
   std::map<Outage::Of, OpenOutage> outages_;
   std::map<std::pair<protocol::JobState, FailureCode>, Burst> bursts_;
   Burst lost_subscribers_;
+  std::map<std::string, Raised> raised_;
   std::optional<std::int64_t> refused_by_broker_;
   // An outage explains why these workers are away, until they are heard after `excused_since_`.
   std::set<WorkerId> excused_;

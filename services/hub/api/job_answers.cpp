@@ -6,13 +6,17 @@
 
 #include "common/api/replies/story.hpp"
 #include "services/hub/jobs/results.hpp"
+#include "services/hub/verification/reputations.hpp"
 
 namespace hyps::hub {
 
-reply::Job job_reply(const JobSummary& job) {
+reply::Job job_reply(const State& s, const JobSummary& job) {
   reply::Job out{{job.id.text, job.model.text, public_state(job.state), job.error, job.recoveries}};
   out.set_code(job.error_code);
   out.plan = job.plan.text;
+  out.revision = job.revision;
+  out.input_kept = !is_finished(job.state) || s.finished.has_feature_maps(job.id);
+  out.in_doubt = is_in_doubt(s, job);
   out.accepted_unix_ms = job.accepted_unix_ms;
   out.votes = job.votes;
   out.stored = job.stored;
@@ -62,7 +66,18 @@ std::vector<reply::Job> jobs_reply(const State& s, const Question& question) {
   std::partial_sort(found.begin(), last, found.end(), newest_first);
   found.erase(last, found.end());
   std::vector<reply::Job> list;
-  for (const JobSummary* job : found) list.push_back(job_reply(*job));
+  for (const JobSummary* job : found) list.push_back(job_reply(s, *job));
+  return list;
+}
+
+std::vector<reply::Job> jobs_in_doubt(const State& s, const std::string& model) {
+  std::vector<reply::Job> list;
+  const auto& done = s.finished.kept(JobState::done).jobs;
+  for (auto at = done.rbegin(); at != done.rend(); ++at) {
+    const JobSummary& job = s.finished.at(at->second).summary;
+    if ((model.empty() || job.model.text == model) && is_in_doubt(s, job))
+      list.push_back(job_reply(s, job));
+  }
   return list;
 }
 
@@ -79,9 +94,9 @@ reply::Timeline late_votes(const State& s, const JobSummary& job) {
   return votes;
 }
 
-std::string job_text(const State& s, const JobRecord& job, bool input_kept,
+std::string job_text(const State& s, const JobRecord& job,
                      const std::vector<std::string>& waits_for) {
-  reply::JobDetails out{job_reply(job.summary), {}, input_kept, waits_for};
+  reply::JobDetails out{job_reply(s, job.summary), {}, waits_for};
   for (const auto& event : job.timeline)
     parse_json(to_line(job.summary, event)).get_to(out.timeline.emplace_back());
   reply::Timeline events = out.timeline;

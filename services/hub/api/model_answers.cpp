@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/cluster/protocol/linked_files.hpp"
 #include "common/plan/planning/wanted_replication.hpp"
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
+#include "services/hub/models/throughput.hpp"
+#include "services/hub/models/versions.hpp"
 #include "services/hub/scheduler/electorate.hpp"
 #include "services/hub/workers/telemetry.hpp"
 
@@ -53,6 +54,7 @@ void add_files(const std::vector<protocol::FileRef>& files, std::vector<reply::F
 
 void add_plan(const State& s, const PlanState& plan, reply::ModelDetails& out) {
   out.plan_json = parse_json_or_discard(plan.json);
+  out.measured = measured_throughput(s, plan);
   for (const auto& bundle : plan.bundles) {
     if (bundle.partition == plan.plan.partitions.front().name)
       add_files(bundle.files, out.ingest_files);
@@ -67,6 +69,31 @@ void add_plan(const State& s, const PlanState& plan, reply::ModelDetails& out) {
     out.step_times.push_back(
         {step.worker.text, step.decodes, step.first_node, step.end_node, step.seconds * 1000});
   }
+}
+
+std::vector<reply::Version> versions_of(const State& s, const protocol::ModelRecord& model,
+                                        bool is_for_operator) {
+  using Is = reply::Version::State;
+  std::vector<reply::Version> versions;
+  const auto add = [&](const auto& version, std::string revision, Is state) {
+    protocol::ModelSpec spec = version.spec;
+    spec.plan_json.clear();
+    const Json origin = parse_json_or_discard(version.origin);
+    versions.push_back({std::move(revision), state, version.deployed_unix_ms,
+                        parse_json(encode_spec(std::move(spec))),
+                        is_for_operator && origin.is_object() ? origin : Json()});
+  };
+  const auto add_record = [&](const protocol::ModelRecord& record, bool serves) {
+    add(record, record.files.empty() ? "" : revision_name(record),
+        record.state == ModelState::failed ? Is::failed
+        : serves                           ? Is::serving
+                                           : Is::pending);
+  };
+  if (const auto& last = last_deployed(s, model); &last != &model) add_record(last, false);
+  add_record(model, !model.plan.empty());
+  for (const protocol::EarlierVersion& version : model.earlier)
+    add(version, version.revision, version.files.empty() ? Is::earlier : Is::previous);
+  return versions;
 }
 
 std::int64_t own_runs(const PlanState& plan, std::optional<std::size_t> index,
@@ -97,8 +124,7 @@ reply::Model model_reply(const State& s, const protocol::ModelRecord& model) {
   const Totals& counted = s.models.usage(model.name).totals;
   const protocol::ModelRecord& last = last_deployed(s, model);
   reply::Model out{state_of(s, last), model.plan.text};
-  out.revision =
-      model.former_revision.empty() ? revision_of(model.files).hex() : model.former_revision;
+  out.revision = revision_name(model);
   out.objective = objective_of(s, model);
   if (const auto* plan = s.plans.find(model.plan)) out.partitions = std::ssize(plan->declared());
   out.jobs_waiting = jobs.waiting;
@@ -117,6 +143,7 @@ reply::Model model_reply(const State& s, const protocol::ModelRecord& model) {
   out.windows = model.spec.windows;
   out.then = model.spec.then;
   if (!out.then.empty()) out.max_crops = model.spec.max_crops;
+  out.awaits_second_model = awaits_second_model(s, model);
   out.waits_for = last.waits_for;
   out.fits_nowhere = fits_nowhere(last);
   if (&last != &model) out.replaces = model.plan.text;
@@ -146,6 +173,7 @@ std::string model_text(const State& s, const ModelName& name, bool is_for_operat
   // The origin names paths on the operator's machine.
   const Json origin = parse_json_or_discard((is_replacing ? last : model).origin);
   if (is_for_operator && origin.is_object()) out.origin = origin;
+  out.versions = versions_of(s, model, is_for_operator);
   return dump(out);
 }
 

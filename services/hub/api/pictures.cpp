@@ -54,7 +54,7 @@ void answer_of_pictures(const State& s, const ClientRecords& records, const Ques
     const JobSummary& job = s.finished.at(at->second).summary;
     if (!question.name.empty() && job.model.text != question.name) continue;
     if (seen.emplace(job.model, job.source).second && !is_without_camera(records, job))
-      list.push_back(job_reply(job));
+      list.push_back(job_reply(s, job));
   }
   reply(dump({{"pictures", list}}));
 }

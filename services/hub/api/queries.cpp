@@ -32,17 +32,17 @@ Error unknown(const Question& question) {
 void answer_of_job(const State& s, Io& io, const Question& question, const Replier& reply) {
   const JobId id(question.name);
   if (const Job* job = s.jobs.find(id)) {
-    return reply(job_text(s, job->record(), true, hindrances(s, *job)));
+    return reply(job_text(s, job->record(), hindrances(s, *job)));
   }
   if (!s.finished.contains(id)) {
     return find_parked_job(s, io, id, [&s, question, reply](const ParkedJob* job) {
       if (job == nullptr) return reply(unknown(question));
-      reply(job_text(s, job->record, true, {"the jobs that were accepted before it"}));
+      reply(job_text(s, job->record, {"the jobs that were accepted before it"}));
     });
   }
   read_job(s, io, id, [&s, reply](const Result<JobRecord>& job) {
     if (!job.ok()) return reply(job.error());
-    reply(job_text(s, *job, s.finished.has_feature_maps(job->summary.id), {}));
+    reply(job_text(s, *job, {}));
   });
 }
 
@@ -114,6 +114,7 @@ void answer_question(const Api& api, const Question& question, const Replier& re
        [&] {
          reply(list_text(jobs_reply(s, {"jobs", name, "failed", question.most})));
        }},
+      {reply::Job::kInDoubt, [&] { reply(list_text(jobs_in_doubt(s, name))); }},
       {"job", [&] { answer_of_job(s, api.io, question, reply); }},
       {"checkpoints", [&] { list_checkpoints(s, api.io, question, reply); }},
       {"checkpoint", [&] { answer_of_checkpoint(s, api.io, question, reply); }},
@@ -131,7 +132,8 @@ void answer_question(const Api& api, const Question& question, const Replier& re
       {"incidents", [&] { reply(api.incidents.text()); }}};
   if (queries.contains(question.what)) return queries.at(question.what)();
   reply(Error{ErrorKind::invalid,
-              "ask for workers, models, jobs, failed_jobs, partitions, votes, hour, pictures, "
+              "ask for workers, models, jobs, failed_jobs, jobs_in_doubt, partitions, votes, hour, "
+              "pictures, "
               "cameras, events, visits, counts, incidents, status, or one worker, profile, model, "
               "job, checkpoints, picture or event_picture by name"});
 }

@@ -5,10 +5,12 @@
 
 #include <cmath>
 
+#include "common/api/admin/faults.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/board.hpp"
 #include "common/cluster/protocol/version.hpp"
 #include "services/hub/api/advice.hpp"
+#include "services/hub/api/model_answers.hpp"
 #include "services/hub/api/outage.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/intake.hpp"
@@ -256,6 +258,8 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
     if (reports(worker, protocol::kCorruptedOnPurpose.code))
       add_trouble("the worker " + id.text + " " + protocol::kCorruptedOnPurpose.message);
   }
+  for (const auto& [id, dispute] : s.checks.disputes) add_trouble(dispute);
+  if (!api.alerts.problem().empty()) add_trouble(api.alerts.problem());
   if (!s.broker.spool_problem.empty()) add_trouble(s.broker.spool_problem);
   if (s.session.overflow_shown_until) {
     add_trouble(
@@ -294,6 +298,21 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
   }
   if (has_frames(s)) status.frames = frame_rates(s);
   return status;
+}
+
+home_assistant::Health health_of(const Api& api) {
+  const State& s = api.state;
+  std::vector<reply::Model> models;
+  for (const auto& [name, model] : s.models) models.push_back(model_reply(s, model));
+  home_assistant::Health health{faults_in(status_of(api), models), {}};
+  for (const Worker& worker : s.workers.devices()) {
+    const WorkerId& id = worker.info.id;
+    std::string& fault = health.workers[id.text] = failure_of(s, id);
+    if (s.checks.disputes.contains(id)) fault = "disputed";
+    if (s.workers.is_quarantined(id)) fault = "quarantined";
+    if (!worker.online) fault = "offline";
+  }
+  return health;
 }
 
 bool has_stale_frame_rates(const Api& api) {

@@ -18,6 +18,8 @@ int holders_needed(const partition::Partition& part);
 // Names the models for which the worker is avoided, and one reason. It is empty if there are none.
 std::string failure_of(const State& s, const WorkerId& worker);
 reply::ClusterStatus status_of(const Api& api, bool names_cameras = true);
+// What Home Assistant shows of the cluster.
+home_assistant::Health health_of(const Api& api);
 // Publishes on hyps/status, at most twice a second. Returns false if it has to be tried again.
 bool publish_status(Api& api);
 

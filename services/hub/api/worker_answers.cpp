@@ -9,13 +9,16 @@ namespace {
 
 reply::Reputation reputation_reply(const State& s, const WorkerId& worker) {
   const voting::Reputation& r = s.workers.reputation(worker);
+  const Checks::Passed* passed = lookup(s.checks.passed, worker);
   return {worker.text,
           r.agreements,
           r.in_a_row,
           r.lies,
           r.quarantined,
           r.quarantines,
-          r.quarantined ? std::optional(r.agreements_needed()) : std::nullopt};
+          r.quarantined ? std::optional(r.agreements_needed()) : std::nullopt,
+          passed == nullptr ? 0 : passed->count,
+          passed == nullptr ? std::nullopt : std::optional(passed->unix_ms)};
 }
 
 // What it says itself, and what only the hub can see.
@@ -87,8 +90,12 @@ reply::Worker worker_reply(const State& s, const Worker& worker) {
   }
   for (const auto& [model, gflops] : model_gflops_of(worker)) out.model_gflops[model.text] = gflops;
   if (!worker.assigned) return out;
-  for (const auto& part : worker.assigned->partitions)
-    out.assigned.push_back(part.plan.text + "/" + part.partition.text);
+  for (const auto& part : worker.assigned->partitions) {
+    const std::string name = part.plan.text + "/" + part.partition.text;
+    const bool is_for_checks = s.checks.is_held(worker.info.id, {part.plan, part.partition});
+    (is_for_checks ? out.checking : out.assigned).push_back(name);
+    if (is_for_checks) std::erase(out.loaded, name);
+  }
   return out;
 }
 

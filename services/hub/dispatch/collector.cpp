@@ -81,7 +81,7 @@ std::vector<TimelineEvent> stored_events(const Task& task) {
 
 Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
                      Delivery& delivery, Attempts& attempts, Voting& voting,
-                     Accelerators& accelerators, SecondTries& second_tries)
+                     Accelerators& accelerators, SecondTries& second_tries, Checker& checker)
     : Rules(state),
       jobs_(state.jobs),
       workers_(state.workers),
@@ -95,9 +95,11 @@ Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecy
       attempts_(attempts),
       voting_(voting),
       accelerators_(accelerators),
-      second_tries_(second_tries) {}
+      second_tries_(second_tries),
+      checker_(checker) {}
 
 void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& done) {
+  if (checker_.on_done(worker, done)) return;
   update_costs(worker, done);
   Task* task = jobs_.find_task(done.task);
   if (Attempt* chained = find_chained(task, worker, done.epoch)) {
@@ -137,6 +139,7 @@ void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& d
 }
 
 void Collector::on_tensor(const WorkerId& worker, const bus::Arrival& arrival) {
+  if (checker_.on_tensor(worker, arrival)) return;
   Task* task = jobs_.find_task(arrival.task);
   if (task != nullptr && !has_tensor(task->partition().outputs, arrival.tensor)) task = nullptr;
   Attempt* chained = find_chained(task, worker, arrival.epoch);
@@ -164,6 +167,7 @@ void Collector::on_tensor(const WorkerId& worker, const bus::Arrival& arrival) {
 
 // The winner's outputs are here already if the voter has compared their values.
 void Collector::on_verdict(const protocol::Verdict& verdict) {
+  if (checker_.on_verdict(verdict)) return;
   voting_.on_verdict(verdict);
   Task* task = jobs_.find_task(verdict.task);
   const Ballot* ballot = s_.ballots.find(verdict.task);
@@ -173,6 +177,7 @@ void Collector::on_verdict(const protocol::Verdict& verdict) {
 }
 
 void Collector::on_task_failed(const WorkerId& worker, protocol::TaskFailure failed) {
+  if (checker_.on_failed(worker, failed)) return;
   failed.message = failed.message.substr(0, 1000);
   Task* task = jobs_.find_task(failed.task);
   const Attempt* replica = s_.ballots.find_replica(failed.task, worker);
@@ -288,6 +293,7 @@ void Collector::store_outputs(Task& task, const Attempt& attempt) {
   const Worker& worker = workers_.at(attempt.worker);
   const bool is_alone = !s_.ballots.contains(key);
   accelerators_.on_computed(task, attempt);
+  checker_.on_computed(task, attempt);
   if (is_alone && abilities_of(worker).is_predictable) {
     const auto elapsed_ms = static_cast<double>((s_.now.steady - attempt.given).count());
     const double compute_ms = static_cast<double>(attempt.done->compute_us) / 1000;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "services/hub/tasks/second_tries.hpp"
+#include "services/hub/verification/checker.hpp"
 #include "services/hub/verification/voting.hpp"
 #include "services/hub/workers/accelerators.hpp"
 
@@ -11,7 +12,7 @@ class Collector : Rules {
  public:
   Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
             Delivery& delivery, Attempts& attempts, Voting& voting, Accelerators& accelerators,
-            SecondTries& second_tries);
+            SecondTries& second_tries, Checker& checker);
 
   void on_task_done(const WorkerId& worker, const protocol::TaskDone& done);
   void on_verdict(const protocol::Verdict& verdict);
@@ -41,6 +42,7 @@ class Collector : Rules {
   Voting& voting_;
   Accelerators& accelerators_;
   SecondTries& second_tries_;
+  Checker& checker_;
 };
 
 }  // namespace hyps::hub

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "services/hub/files/files.hpp"
+#include "services/hub/models/versions.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -17,8 +18,19 @@ Milliseconds age_of(const State& s, std::int64_t unix_ms) {
 // Events told after a job's last record are not in its timeline; their ids must not come again.
 constexpr std::uint64_t kEventIdGap = 1000;
 
+// Plans that were stored before 0.8.0 name no revision, so they take that of their model.
+std::string revision_of_plan(const protocol::ModelRecord& plan, const Restored& restored) {
+  if (!plan.plan_revision.empty()) return plan.plan_revision;
+  for (const auto* records : {&restored.models, &restored.successors}) {
+    const auto model = std::ranges::find(*records, plan.plan, &protocol::ModelRecord::plan);
+    if (model != records->end()) return revision_name(*model);
+  }
+  return {};
+}
+
 void begin_models(State& s, Restored& restored) {
   for (auto& record : restored.plans) {
+    record.plan_revision = revision_of_plan(record, restored);
     auto plan = make_plan_state(record);
     if (!plan.ok()) {
       s.io.log(Log::Level::error, "plan.damaged",
@@ -29,7 +41,9 @@ void begin_models(State& s, Restored& restored) {
   }
   for (auto* records : {&restored.models, &restored.successors}) {
     for (auto& record : *records) {
-      if (record.plan.empty() || s.plans.contains(record.plan)) continue;
+      const PlanState* plan = s.plans.find(record.plan);
+      if (record.plan.empty() || (plan != nullptr && plan->revision == revision_name(record)))
+        continue;
       record.plan = {};
       record.state = ModelState::waiting;
       record.waits_for = protocol::ModelWait::plan;
@@ -93,6 +107,7 @@ void begin_unfinished(JobPath& path, JobRecord record, Restored& restored) {
   const std::int64_t violations = count_violations(s, id);
   if (violations > kMaxViolations) return;
   const PlanState* plan = violations == 0 ? s.plans.find(record.summary.plan) : nullptr;
+  if (plan != nullptr && plan->revision.empty()) plan = nullptr;
   const Milliseconds accepted_at = s.now.steady - age_of(s, record.summary.accepted_unix_ms);
   record.next_event += kEventIdGap;
   Job& job = path.store.restore(std::move(record), restored.checkpoints[id], accepted_at);
@@ -191,6 +206,7 @@ void begin(JobPath& path, Restored restored) {
   begin_models(s, restored);
   begin_jobs(path, restored);
   supersede_overtaken_frames(path);
+  path.reputations.spare_doubted_jobs();
   restore_files(s, restored);
   path.intake.restore(std::move(restored.retained_inputs));
   s.workers.tick(s.now.steady);

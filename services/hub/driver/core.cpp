@@ -19,6 +19,7 @@
 #include "services/hub/models/plans.hpp"
 #include "services/hub/models/snapshots.hpp"
 #include "services/hub/models/successors.hpp"
+#include "services/hub/models/throughput.hpp"
 #include "services/hub/verification/steps.hpp"
 #include "services/hub/workers/drain.hpp"
 #include "services/hub/workers/failing.hpp"
@@ -60,7 +61,7 @@ struct FromWorker {
   void operator()(const protocol::Condition& m) const { on_condition(s, id, m); }
   void operator()(const protocol::Heartbeat& m) const {
     path.membership.on_report(id, m);
-    on_weight_fault(s, path.attempts, id, m);
+    on_weight_fault(s, path.attempts, path.reputations, id, m);
   }
   void operator()(const protocol::TaskDone& m) const { path.collector.on_task_done(id, m); }
   void operator()(const protocol::TaskFailure& m) const { path.collector.on_task_failed(id, m); }
@@ -83,11 +84,7 @@ struct FromClient {
   const Peer& peer = from.peer;
   State& s = path.state;
   void operator()(const protocol::Deploy& m) const {
-    on_deploy(s, m, [&state = s, to = peer, deploy = m](const Status& status) {
-      if (!status.ok()) return state.io.refuse(to, deploy.request, status.error());
-      state.io.confirm(to, deploy.request,
-                       model_text(state, deploy.model, /*is_for_operator=*/true));
-    });
+    on_deploy(s, m, reply_with_model(m.request, m.model));
   }
   void operator()(const protocol::Remove& m) const {
     path.accelerators.drop_samples(m.model);
@@ -100,6 +97,11 @@ struct FromClient {
       return s.io.refuse(peer, m.request, allowed.error());
     if (m.what == protocol::kReleaseWorker) return path.reputations.on_release(peer, m);
     if (m.what == protocol::kForgetWorker) return on_forget(s, peer, m);
+    if (m.what == protocol::kRollBack) {
+      const ModelName model(m.name.substr(0, m.name.find('/')));
+      return on_roll_back(s, model, m.name.substr(m.name.find('/') + 1),
+                          reply_with_model(m.request, model));
+    }
     if (m.what == "records" && !m.name.empty()) api.records.watch(peer, s.now.steady);
     on_query(api, peer, m);
   }
@@ -148,6 +150,12 @@ struct FromClient {
   void operator()(const Other&) const {
     drop(s, peer);
   }
+  [[nodiscard]] Io::OnStatus reply_with_model(std::uint64_t request, const ModelName& model) const {
+    return [&state = s, to = peer, request, model](const Status& status) {
+      if (!status.ok()) return state.io.refuse(to, request, status.error());
+      state.io.confirm(to, request, model_text(state, model, /*is_for_operator=*/true));
+    };
+  }
   [[nodiscard]] bool is_manager() const { return peer.role == Role::manager; }
 };
 
@@ -184,6 +192,7 @@ struct Handle {
     s.gateways.begin_listening(s.now.steady);
     s.services.on_connected(s.now.steady);
     api.incidents.on_connected();
+    api.alerts.on_connected();
   }
   void operator()(const BusDisconnected&) const {
     s.io.set_connected(false);
@@ -257,6 +266,7 @@ struct Handle {
   void operator()(const AnswerSent& e) const { s.finished.end_message(e.job, true); }
   void operator()(const BackupWritten& e) const { api.backups.complete(e); }
   void operator()(const PictureShrunk& e) const { s.io.complete(e); }
+  void operator()(const WebhookPosted& e) const { api.alerts.on_posted(e.status); }
   void operator()(const FrameDropped& e) const {
     count_dropped(s, "frame.dropped", {{"from", e.from}, {"why", e.reason}});
   }
@@ -284,6 +294,7 @@ struct Handle {
   void operator()(const Tick& e) const {
     s.lag = e.lag;
     path.dispatcher.update_frame_load(e.has_backlog);
+    measure_throughput(s, e.has_backlog);
     core.tick();
   }
 };
@@ -296,6 +307,7 @@ Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
   if (state_.config.starts_from_backup) api_.backups.note_restore(api_.records, now.steady);
   api_.events.restore(std::move(restored.camera_events), std::move(restored.event_pictures),
                       restored.counts);
+  api_.alerts.restore(restored.alerts);
   const std::string incidents = std::move(restored.incidents);
   begin(path_, std::move(restored));
   api_.incidents.restore(incidents);
@@ -358,6 +370,7 @@ void Core::tick() {
   path_.attempts.tick();
   path_.second_tries.tick();
   path_.probation.tick();
+  path_.checker.tick();
   path_.dispatcher.speculate();
   path_.voting.mark_late_replicas();
   note_crowds(s);
@@ -377,6 +390,7 @@ void Core::tick() {
   file_repair_.tick(s);
   if (s.now.steady >= next_prune_) {
     next_prune_ = s.now.steady + kPrunePeriod;
+    path_.reputations.spare_doubted_jobs();
     s.due.prune = true;
     drop_late_frames(api_.records, s.finished, path_.store);
   }
@@ -389,6 +403,8 @@ void Core::tick() {
     if (api_.incidents.watch_services()) s.due.status = true;
     deliver_notices();  // They know why a worker is offline.
     api_.incidents.update();
+    if (api_.alerts.update(api_.incidents.take_troubles(), api_.records)) s.due.status = true;
+    api_.home_assistant.show_health([this] { return health_of(api_); });
   }
   s.due.status = s.due.status || has_stale_frame_rates(api_);
   s.due.schedule = true;  // a pause before another try may be over

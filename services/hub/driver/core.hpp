@@ -41,13 +41,14 @@ struct JobPath {
   SecondTries second_tries{state, lifecycle, migration, attempts};
   Reputations reputations{state};
   Voting voting{state, store, lifecycle, delivery, replicas, attempts, reputations};
-  SpotChecker spot_checker{state, lifecycle, intake, reputations};
+  Checker checker{state, reputations};
+  SpotChecker spot_checker{state, lifecycle, intake, reputations, checker};
   Probation probation{state, lifecycle, intake, reputations};
   Accelerators accelerators{state, lifecycle, intake, attempts};
   Membership membership{state, delivery, attempts};
   Dispatcher dispatcher{state, lifecycle, delivery, attempts, voting};
-  Collector collector{state,    store,  publisher,    lifecycle,   delivery,
-                      attempts, voting, accelerators, second_tries};
+  Collector collector{state,    store,  publisher,    lifecycle,    delivery,
+                      attempts, voting, accelerators, second_tries, checker};
 };
 
 // The constructor, step() and settle() throw InvariantViolation. The core is then unusable.

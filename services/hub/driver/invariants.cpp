@@ -1,5 +1,6 @@
 #include "services/hub/driver/invariants.hpp"
 
+#include "services/hub/jobs/retention.hpp"
 #include "services/hub/scheduler/capacity.hpp"
 
 namespace hyps::hub {
@@ -38,7 +39,7 @@ void check_credits(const State& s, const Worker& worker) {
   for (const auto& key : worker.credits.all()) {
     const Attempt* replica = s.ballots.find_replica(key, worker.info.id);
     const Task* task = s.jobs.find_task(key);
-    require((replica != nullptr && replica->holds_credit) ||
+    require((replica != nullptr && replica->holds_credit) || s.checks.awaits(worker.info.id, key) ||
                 (task != nullptr && task->with(worker.info.id) != nullptr),
             key.job, "a credit is held for no attempt");
   }
@@ -47,6 +48,7 @@ void check_credits(const State& s, const Worker& worker) {
 bool exceeds_credits(const State& s, const Worker& worker) {
   // What is being stored it may have made in a former life, which took larger batches.
   const auto storing = std::ranges::count_if(worker.credits.all(), [&](const auto& key) {
+    if (s.checks.awaited.contains(key)) return false;
     const Attempt* replica = s.ballots.find_replica(key, worker.info.id);
     return replica != nullptr && replica->holds_credit
                ? worker.credits.is_parked(key)
@@ -122,7 +124,7 @@ std::string broken_of_indexes(const State& s) {
   }
   const auto kept =
       static_cast<std::size_t>(2 * s.config.keep_finished_jobs + s.config.keep_failed_jobs) +
-      s.finished.unannounced().size();
+      s.finished.unannounced().size() + (s.doubted.empty() ? 0 : s.doubted.size() + kPruneBatch);
   if (s.finished.size() > kept && !s.due.prune) return "more finished jobs are kept than allowed";
   for (const auto& [line, id] : s.jobs.newest()) {
     const Job* job = s.jobs.find(id);

@@ -477,6 +477,11 @@ struct Act {
     });
   }
 
+  void operator()(const PostWebhook& e) const {
+    hub.ports_.aside("webhook",
+                     [e, post = hub.ports_.post]() -> Event { return WebhookPosted{post(e)}; });
+  }
+
   void operator()(const ShrinkPicture& e) const {
     hub.ports_.aside("picture", [e]() -> Event {
       return PictureShrunk{image::shrink(e.file, e.pixels, kMostShrinkBytes)};

@@ -60,6 +60,8 @@ class Rounds {
     std::function<bool()> has_backlog = {};
     // Sees each publication, and passes on those that the followers' brokers need.
     std::function<void(const Publish&)> forward = [](const Publish&) {};
+    // It blocks, and is called aside.
+    std::function<Status(const PostWebhook&)> post = [](const PostWebhook&) { return Status(); };
   };
 
   // `seed` should differ at each start: streams are numbered from there on.

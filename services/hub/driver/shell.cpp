@@ -7,6 +7,7 @@
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/security/pseudonym.hpp"
+#include "common/vision/webhook/curl.hpp"
 #include "services/control/joining.hpp"
 #include "services/hub/api/cameras.hpp"
 #include "services/hub/api/home_assistant.hpp"
@@ -110,7 +111,13 @@ Rounds::Ports Shell::ports(std::string alias_key) {
           .log = runtime::log,
           .alias_key = std::move(alias_key),
           .has_backlog = [this] { return host_.load().waiting > 0; },
-          .forward = [this](const Publish& message) { followers_.forward(message); }};
+          .forward = [this](const Publish& message) { followers_.forward(message); },
+          .post =
+              [stop = stop_.get_token()](const PostWebhook& alert) {
+                return webhook::send(webhook::post_of({"hyps", alert.sentence, {}, alert.event},
+                                                      alert.format, alert.url),
+                                     stop);
+              }};
 }
 
 Status Shell::run(const std::atomic<bool>& stopped, Control control) {
@@ -188,6 +195,7 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
         std::ssize(rounds_.state().violations) >= kMaxViolations)
       session_.get()->acknowledge();
   }
+  stop_.request_stop();
   session_.close();
   followers_.close();
   control_.cancel();

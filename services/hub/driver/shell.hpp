@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 
@@ -65,6 +66,7 @@ class Shell {
   void aside(const char* kind, std::function<Event()> work);
 
   const Config config_;
+  std::stop_source stop_;  // It cancels a request to a webhook.
   bus::Host host_;
   std::shared_ptr<store::Store> store_;
   bus::Compressor compressor_;

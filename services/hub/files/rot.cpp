@@ -31,6 +31,12 @@ std::string owner_of(const State& s, const Digest& digest) {
       if (file != model.files.end()) return file->name + " of " + name.text;
     }
   }
+  for (const auto& [name, model] : s.models) {
+    for (const protocol::EarlierVersion& version : model.earlier) {
+      const auto file = find(version.files);
+      if (file != version.files.end()) return file->name + " of the previous " + name.text;
+    }
+  }
   for (const auto& [id, plan] : s.plans) {
     for (const auto& bundle : plan.bundles) {
       if (find(bundle.files) == bundle.files.end()) continue;

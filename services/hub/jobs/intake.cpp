@@ -468,6 +468,7 @@ void Intake::accept_replay(const JobSummary& original, const JobId& id, const Re
     return then(Error{ErrorKind::overloaded, reason->message});
   JobSummary job = describe(input);
   job.image = original.image;
+  job.name = original.name;
   accept(input, std::move(job), "replay of " + original.id.text, then);
 }
 

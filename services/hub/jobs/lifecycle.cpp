@@ -9,6 +9,27 @@
 #include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
+namespace {
+
+// The timeline also names the workers of the tasks that were stored before a restart of the hub.
+std::vector<WorkerId> unvoted_makers(const State& s, const Job& job) {
+  std::map<std::string_view, std::string_view> by_partition;
+  for (const TimelineEvent& event : job.record().timeline) {
+    if (event.event == EventKind::stored) by_partition[event.partition] = event.worker;
+  }
+  std::vector<WorkerId> makers;
+  for (const auto& [name, worker] : by_partition) {
+    if (job.summary().votes > 0 && s.config.trust_after == 0) {
+      const auto* part = job.plan()->plan.find(PartitionName(std::string(name)));
+      if (part != nullptr && part->replication.votes()) continue;
+    }
+    if (std::ranges::count(makers, worker, &WorkerId::text) == 0)
+      makers.emplace_back(std::string(worker));
+  }
+  return makers;
+}
+
+}  // namespace
 
 Lifecycle::Lifecycle(State& state, JobStore& store, Publisher& publisher)
     : Rules(state),
@@ -19,6 +40,7 @@ Lifecycle::Lifecycle(State& state, JobStore& store, Publisher& publisher)
       suspects_(state.suspects),
       models_(state.models),
       frame_load_(state.frame_load),
+      checks_(state.checks),
       store_(store),
       publisher_(publisher) {}
 
@@ -54,6 +76,7 @@ void Lifecycle::enqueue(Job& job) {
 
 void Lifecycle::start(Job& job, const PlanState& plan) {
   jobs_.start(job, plan);
+  if (!job.is_durable() && checks_.needing_outputs.erase(plan.id) > 0) job.return_outputs();
   due_.status = true;
 }
 
@@ -65,6 +88,7 @@ void Lifecycle::close(Job& job, const Failure& failure, const JobId& superseded_
 
 void Lifecycle::succeed(Job& job, nlohmann::json report) {
   close(job, {}, {});
+  job.set_makers(unvoted_makers(s_, job));
   set_result(s_, job, std::move(report));
   note(job, {.event = EventKind::answered});
   notices_.push_back({Notice::Kind::answered, job.id(), job.result()});

@@ -76,6 +76,7 @@ class Lifecycle : Rules {
   SuspectTable& suspects_;
   ModelCatalog& models_;
   FrameLoad& frame_load_;
+  Checks& checks_;
   JobStore& store_;
   Publisher& publisher_;
 };

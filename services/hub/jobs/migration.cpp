@@ -66,9 +66,11 @@ void Migration::tick() {
     const PlanState* next = plans_.find(model->plan);
     if (next == nullptr || (model->state != ModelState::ready && !can_run(s_, *next))) continue;
     std::string how = "continues with plan ";
-    if (current.plan.model_digest == next->plan.model_digest) {
+    const bool is_same_network = current.plan.model_digest == next->plan.model_digest;
+    if (is_same_network && current.revision == next->revision) {
       migrate(job, *next, [&](const Tensor& tensor) { return fits_both(tensor, current, *next); });
-    } else if (current.stands_since && s_.now.steady - *current.stands_since > kGivenUp) {
+    } else if (current.stands_since &&
+               (is_same_network || s_.now.steady - *current.stands_since > kGivenUp)) {
       migrate(job, *next, is_image);
       how = "the job's original model version has no workers left; restarts with plan ";
     } else {
@@ -96,7 +98,7 @@ void Migration::fail_waiting(const ModelName& model, const std::string& why) {
 }
 
 void Migration::restart(Job& job, const std::string& why) {
-  job.mark_restarted();
+  job.return_outputs();
   lifecycle_.release_kept_outputs(job);
   migrate(job, *job.plan(), is_image);
   lifecycle_.record_recovery(job, {}, {}, why + "; restarts with plan " + job.plan()->id.text);

@@ -15,8 +15,8 @@ class Migration : Rules {
         lifecycle_(lifecycle) {}
 
   // A job without a task in progress continues with its model's new plan once that can run, and
-  // keeps its checkpoints between layers. If the new plan has another network, the job finishes on
-  // the old one, and restarts only if that has had no workers for a while.
+  // keeps its checkpoints between layers. If the new plan is for another revision, the job finishes
+  // on the old one, and restarts only if that has no workers.
   void tick();
   // The model has a new plan. Its jobs that have done nothing on another plan wait again.
   void requeue_untouched(const ModelName& model, const PlanId& plan);

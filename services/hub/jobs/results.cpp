@@ -19,6 +19,7 @@ namespace {
 
 json header_of(const JobSummary& job, protocol::JobState state) {
   json header{{"job", job.id.text}, {"model", job.model.text}, {"state", state}};
+  if (!job.revision.empty()) header["revision"] = job.revision;
   if (!job.source.empty()) header["source"] = job.source;
   if (!job.name.empty()) header["name"] = job.name;
   if (!job.image_sha256.empty()) header["image_sha256"] = job.image_sha256;
@@ -72,7 +73,7 @@ std::string as_failure(std::string_view result, const Failure& failure) {
   json outcome{{"state", protocol::JobState::failed}};
   add_failure(outcome, failure);
   for (const char* key :
-       {"job", "model", "source", "name", "image_sha256", "durability", "sequence"}) {
+       {"job", "model", "revision", "source", "name", "image_sha256", "durability", "sequence"}) {
     if (whole.contains(key)) outcome[key] = whole[key];
   }
   return dump(outcome);

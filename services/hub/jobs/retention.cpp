@@ -41,9 +41,13 @@ void forget(const Finished& job, Pruned& pruned) {
 
 void forget_above(const State& s, JobState outcome, std::int64_t most, Pruned& pruned) {
   const Kept& kept = s.finished.kept(outcome);
+  // Jobs in doubt come on top of the limit. Passing over them is slow, so it is done in batches.
+  const bool has_doubts = outcome == JobState::done && !s.doubted.empty();
+  if (has_doubts && std::ssize(kept.jobs) < most + std::ssize(s.doubted) + kPruneBatch) return;
   auto at = kept.jobs.begin();
   for (auto left = std::ssize(kept.jobs); left > most; --left) {
     const JobId id = (at++)->second;
+    if (s.doubted.contains(id)) continue;
     if (s.finished.unannounced().contains(id)) continue;  // its answer is still needed
     if (pruned.spared.contains(id)) continue;
     if (most >= kMinLimitForNotable && pruned.notable.contains(id)) continue;
@@ -71,7 +75,8 @@ void drop_many_and_old(const State& s, Pruned& pruned) {
     const Finished& oldest = s.finished.at((at++)->second);
     const bool is_recent = s.now.steady - oldest.since <= longest;
     if (is_recent && left <= s.config.keep_feature_maps) return;
-    if (is_recent && pruned.spared.contains(oldest.summary.id)) continue;
+    const JobId& id = oldest.summary.id;
+    if (is_recent && (pruned.spared.contains(id) || s.doubted.contains(id))) continue;
     drop_feature_maps_of(oldest, pruned);
   }
 }

@@ -5,6 +5,9 @@
 
 namespace hyps::hub {
 
+// While jobs are in doubt, this many records may wait for their deletion.
+inline constexpr std::int64_t kPruneBatch = 64;
+
 // The oldest above keep_finished_jobs (failed ones: keep_failed_jobs; superseded ones are counted
 // apart) are forgotten, answers and all. Feature maps go of jobs above keep_feature_maps, older
 // than keep_feature_maps_hours or beyond keep_feature_maps_percent of the disk; all of them when

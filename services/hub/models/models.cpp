@@ -13,6 +13,7 @@
 #include "services/hub/files/files.hpp"
 #include "services/hub/models/links.hpp"
 #include "services/hub/models/successors.hpp"
+#include "services/hub/models/versions.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -54,11 +55,6 @@ void on_deployed(State& s, Place place, const protocol::ModelRecord& record) {
   if (record.spec.keeps_newest()) s.models.demand(record.name).assume_streaming(s.now.steady);
   s.io.log(Log::Level::info, "model.deployed", {{"model", record.name.text}});
   s.due.snapshot = s.due.status = s.due.plans = true;
-}
-
-std::vector<protocol::FileRef> own_files(std::vector<protocol::FileRef> files) {
-  std::erase_if(files, [](const auto& file) { return protocol::is_linked(file.name); });
-  return files;
 }
 
 // The model's files with its second models as they are now, or the reason why it cannot have those.
@@ -113,7 +109,13 @@ void deploy_model(State& s, protocol::ModelRecord record, const Io::OnStatus& do
   if (const auto* model = s.models.find(record.name)) {
     const bool is_last = is_same(last_deployed(s, *model));
     if (is_last || is_same(*model)) return keep_revision(s, record, !is_last, done);
+    const protocol::EarlierVersion* previous = previous_version(*model);
+    if (previous != nullptr && previous->files == record.files &&
+        previous->revision != revision_name(record))
+      record.former_revision = previous->revision;
+    if (place_of_next(s, record.name) == Place::model) record.earlier = model->earlier;
   }
+  record.deployed_unix_ms = s.now.unix_ms;
   record.state = ModelState::waiting;
   record.waits_for = protocol::ModelWait::plan;
   record.problem = "waits for a manager to plan it";
@@ -171,6 +173,34 @@ void on_deploy(State& s, const protocol::Deploy& deploy, const Io::OnStatus& don
   deploy_model(
       s, {.name = deploy.model, .files = deploy.files, .spec = *spec, .origin = deploy.origin},
       done);
+}
+
+void on_roll_back(State& s, const ModelName& name, const std::string& revision,
+                  const Io::OnStatus& done) {
+  const protocol::ModelRecord* model = s.models.find(name);
+  if (model == nullptr)
+    return done(Error{ErrorKind::not_found, "no model is called '" + name.text + "'"});
+  if (revision == revision_name(*model)) return keep_revision(s, *model, true, done);
+  const protocol::EarlierVersion* previous = previous_version(*model);
+  if (previous == nullptr || previous->revision != revision) {
+    return done(Error{ErrorKind::not_found, "the hub no longer has that version of " + name.text});
+  }
+  if (const auto* missing = s.files.first_missing(own_files(previous->files))) {
+    return done(Error{ErrorKind::corrupt, "the previous version's " + missing->name +
+                                              " is damaged; deploy that version from its files"});
+  }
+  deploy_model(
+      s,
+      {.name = name, .files = previous->files, .spec = previous->spec, .origin = previous->origin},
+      done);
+}
+
+bool awaits_second_model(const State& s, const protocol::ModelRecord& model) {
+  const protocol::ModelRecord& last = last_deployed(s, model);
+  if (model.spec.then.empty() || last.state == ModelState::failed || fits_nowhere(last))
+    return false;
+  const auto files = relinked_files(s, model, model.files);
+  return files && *files != model.files;
 }
 
 std::string link_problem(const State& s, const protocol::ModelRecord& model) {

@@ -8,6 +8,7 @@
 #include "services/hub/files/files.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
+#include "services/hub/models/versions.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
 
@@ -25,6 +26,17 @@ Status check_bundles(const State& s, const PlanState& plan) {
   return {};
 }
 
+// Other labels or settings can leave a plan's text as it is. Each revision still needs a plan of
+// its own, because running jobs must keep their bundles.
+PlanId unique_id(const State& s, const PlanState& plan) {
+  PlanId longer(plan.id.text + "-" + plan.revision.substr(0, 8));
+  const PlanState* known = s.plans.find(plan.id);
+  const bool is_taken =
+      known != nullptr && known->model == plan.model && known->revision != plan.revision;
+  if (is_taken || s.plans.contains(longer)) return longer;
+  return plan.id;
+}
+
 Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
   if (!s.models.contains(set.model)) {
     return Error{ErrorKind::not_found, "no model is called '" + set.model.text + "'"};
@@ -34,10 +46,13 @@ Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
   record.plan_json = set.plan_json;
   for (const Place place : {Place::model, Place::successor}) {
     const auto* planned = s.models.find(place, set.model);
-    if (planned != nullptr && planned->files == set.model_files) record.spec = planned->spec;
+    if (planned == nullptr || planned->files != set.model_files) continue;
+    record.spec = planned->spec;
+    record.plan_revision = revision_name(*planned);
   }
   record.bundles = set.bundles;
   HYPS_TRY(PlanState plan, make_plan_state(record));
+  plan.id = unique_id(s, plan);
   if (!place_planned(s, set.model, set.model_files, plan.id)) {
     return Error{ErrorKind::invalid, "the plan was made for different model files; plan again"};
   }

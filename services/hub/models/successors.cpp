@@ -6,6 +6,7 @@
 #include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
+#include "services/hub/models/versions.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
 
@@ -37,6 +38,7 @@ bool may_succeed(State& s, const protocol::ModelRecord& successor) {
 void succeed(State& s, Migration& migration, protocol::ModelRecord next) {
   next.state = ModelState::ready;
   next.waits_for = protocol::ModelWait::nothing;
+  next.earlier = history_after(s.models.at(next.name), next);
   store::Batch batch = batch_of(Place::model, next);
   batch.deletes.push_back(successor_key(next.name));
   s.io.persist(std::move(batch), [&s, &migration, next](const Status& status) {
@@ -47,6 +49,7 @@ void succeed(State& s, Migration& migration, protocol::ModelRecord next) {
     s.io.log(Log::Level::info, "model.succeeded",
              {{"model", next.name.text}, {"plan", next.plan.text}, {"before", before.plan.text}});
     collect_files(s, before.files);
+    if (const auto* previous = previous_version(before)) collect_files(s, previous->files);
     migration.requeue_untouched(next.name, next.plan);
     s.due.snapshot = s.due.status = s.due.plans = s.due.schedule = true;
   });

@@ -120,7 +120,7 @@ std::vector<AssignedTask> plan_assignment(const State& s, const Task& first,
   if (job.is_fused() || first.is_replicated()) return assignment;
   const Worker& worker = s.workers.at(route.worker);
   if (s.suspects.empty()) add_followers(s, first, worker, assignment);
-  const bool keeps = !job.is_durable() && !is_internal(job.summary()) && !job.has_restarted();
+  const bool keeps = !job.is_durable() && !is_internal(job.summary()) && !job.returns_outputs();
   bool returns_large = false;
   for (AssignedTask& step : assignment) {
     const Task& task = job.task(step.index);

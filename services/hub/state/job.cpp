@@ -45,6 +45,7 @@ Job::Job(JobRecord record, const Tensors& tensors, Milliseconds accepted_at,
       place_(summary().sequence) {
   record_.summary.state = summary().is_promised ? JobState::waiting : JobState::accepting;
   record_.summary.plan = {};
+  record_.summary.revision.clear();
   if (summary().source.empty() && !summary().keeps_newest && !record_.askers.empty()) {
     const std::string& topic = record_.askers.front().response_topic;
     if (topic.starts_with("hyps/c/")) client_ = std::hash<std::string>()(topic);
@@ -96,6 +97,7 @@ void Job::become_waiting() {
   set_state(JobState::waiting, {JobState::accepting, JobState::waiting, JobState::running});
   plan_ = nullptr;
   record_.summary.plan = {};
+  record_.summary.revision.clear();
   tasks_.clear();
   is_fused_ = false;
 }
@@ -106,6 +108,7 @@ void Job::become_running(const PlanState& plan) {
   set_state(JobState::running, {JobState::waiting, JobState::running});
   plan_ = &plan;
   record_.summary.plan = plan.id;
+  record_.summary.revision = plan.revision;
   count_partitions();
   record_.summary.stored = 0;
   is_fused_ = false;

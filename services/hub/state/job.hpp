@@ -96,7 +96,8 @@ enum class Purpose : std::uint8_t { user, recheck, spot_check, recomputation, sa
 struct JobSummary {
   JobId id;
   ModelName model;
-  PlanId plan;  // empty until it runs
+  PlanId plan;           // empty until it runs
+  std::string revision;  // The revision of that plan.
   JobState state = JobState::accepting;
   bool is_promised = true;         // its image and record are synced: who asks may hear of it
   std::uint64_t sequence = 0;      // order of acceptance
@@ -124,9 +125,10 @@ struct JobSummary {
   std::string sample_for;  // The accelerator that its result tests (workers/accelerators.hpp).
   bool is_known_sample = false;  // Its image is that accelerator's known image.
   JobId superseded_by;
-  std::string name;          // of the picture, for people; empty: nobody said
-  std::string image_sha256;  // Images from gateways have none.
-  std::string best;          // JSON: of its answer what a list of jobs tells
+  std::string name;              // of the picture, for people; empty: nobody said
+  std::string image_sha256;      // Images from gateways have none.
+  std::string best;              // JSON: of its answer what a list of jobs tells
+  std::vector<WorkerId> makers;  // The workers whose outputs its result rests on without a vote.
 };
 // The hub created the job itself. It has no events and no published result.
 inline bool is_internal(const JobSummary& job) { return job.purpose >= Purpose::spot_check; }
@@ -202,7 +204,7 @@ class Job {
   Task& task(std::size_t index) { return tasks_[index]; }
   [[nodiscard]] bool is_idle() const;  // All its tasks are waiting.
   [[nodiscard]] bool is_fused() const { return is_fused_; }
-  [[nodiscard]] bool has_restarted() const { return has_restarted_; }
+  [[nodiscard]] bool returns_outputs() const { return returns_outputs_; }
   [[nodiscard]] bool has_recomputed() const { return has_recomputed_; }
   [[nodiscard]] bool may_use_accelerators() const {
     return !needs_cpu_ && !summary().keeps_outputs;
@@ -236,8 +238,9 @@ class Job {
   }
   void count_verdict() { ++record_.summary.votes; }
   void set_fused(bool is_fused);
-  // A resident tensor was lost, so all outputs return from now on.
-  void mark_restarted() { has_restarted_ = true; }
+  // No output stays on its worker from now on, because one was lost or a check needs them.
+  void return_outputs() { returns_outputs_ = true; }
+  void set_makers(std::vector<WorkerId> makers) { record_.summary.makers = std::move(makers); }
   void mark_recomputed() { has_recomputed_ = true; }
   // An accelerator has failed at it. Only a CPU can tell whether the image is at fault.
   void avoid_accelerators() { needs_cpu_ = true; }
@@ -274,7 +277,7 @@ class Job {
   const PlanState* plan_ = nullptr;
   std::vector<Task> tasks_;  // As the plan's partitions.
   bool is_fused_ = false;
-  bool has_restarted_ = false;
+  bool returns_outputs_ = false;
   bool has_recomputed_ = false;
   bool needs_cpu_ = false;
   bool has_unsaved_start_ = false;

@@ -26,6 +26,8 @@ std::vector<protocol::FileRef> ModelCatalog::remove_successor(const ModelName& n
 std::vector<protocol::FileRef> ModelCatalog::remove(const ModelName& name) {
   auto files = remove_successor(name);
   files.insert(files.end(), at(name).files.begin(), at(name).files.end());
+  for (const protocol::EarlierVersion& version : at(name).earlier)
+    files.insert(files.end(), version.files.begin(), version.files.end());
   usage_.erase(name);
   rows_.erase(name);
   return files;

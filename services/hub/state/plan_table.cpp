@@ -125,8 +125,9 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
   HYPS_TRY(partition::Plan plan, partition::plan_from_json(record.plan_json));
   HYPS_CHECK(partition::check(plan));
   PlanState state;
-  state.id = plan.id();
+  state.id = record.plan.empty() ? plan.id() : record.plan;
   state.model = record.name;
+  state.revision = record.plan_revision;
   state.json = record.plan_json;
   state.bundles = record.bundles;
   state.policy = planning::policy_for(plan);
@@ -168,6 +169,7 @@ protocol::ModelRecord to_record(const PlanState& plan) {
   record.name = plan.model;
   record.plan = plan.id;
   record.plan_json = plan.json;
+  record.plan_revision = plan.revision;
   record.spec.any_zone = plan.any_zone;
   record.bundles = plan.bundles;
   for (const auto& [partition, routes] : plan.routes) {

@@ -13,6 +13,7 @@
 #include "common/plan/planning/observed.hpp"
 #include "common/plan/planning/policy.hpp"
 #include "services/hub/state/cost_model.hpp"
+#include "services/hub/state/load_meter.hpp"
 #include "services/hub/state/table.hpp"
 
 namespace hyps::hub {
@@ -40,6 +41,7 @@ struct PlanState {
 
   PlanId id;
   ModelName model;
+  std::string revision;  // The model's revision, which its jobs' results name.
   std::string json;
   partition::Plan plan;
   planning::Policy policy;
@@ -52,6 +54,7 @@ struct PlanState {
   std::vector<std::int64_t> runs;                       // by partition, since the hub started
   std::map<std::pair<std::size_t, WorkerId>, std::int64_t> own_runs;  // Votes count too.
   CostModel costs;
+  LoadMeter load;
   // The index of the fused task, if the plan has one. It is appended to plan.partitions, and has a
   // route to every worker that holds all its stages. Neither is stored or shown to a peer.
   // A cut network has one too, "ingest+report", which only accelerators can run. A plan with
@@ -119,6 +122,7 @@ class PlanTable : public Table<PlanId, PlanState> {
   Milliseconds note_routed(const PlanId& id, Milliseconds now);
 
   CostModel& costs(const PlanId& id) { return rows_.at(id).costs; }
+  LoadMeter& load(const PlanId& id) { return rows_.at(id).load; }
   void count_run(const PlanId& id, std::size_t index) {
     PlanState& plan = rows_.at(id);
     ++plan.runs[plan.declared_index(index)];

@@ -6,7 +6,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "common/base/ids.hpp"
@@ -40,16 +39,9 @@ struct SpotCheckNote {
 inline constexpr std::size_t kMaxSpotCheckNotes = 64;
 
 struct SpotChecks {
-  // What a worker made of what, the last time: the same worker makes the same of the same.
-  struct Trace {
-    Maker maker;
-    std::vector<protocol::TensorRef> inputs;
-    std::vector<protocol::TensorRef> outputs;
-  };
   std::map<ModelName, JobId> running;  // one at a time of a model; empty: its image is being read
   std::set<ModelName> due;             // the next job brings one, whatever is drawn
   std::deque<SpotCheckNote> notes;
-  std::map<std::tuple<PlanId, PartitionName, std::size_t>, Trace> traces;
 };
 
 }  // namespace hyps::hub

@@ -11,6 +11,7 @@
 #include "services/hub/config.hpp"
 #include "services/hub/state/accelerator.hpp"
 #include "services/hub/state/ballot_box.hpp"
+#include "services/hub/state/checks.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/finished_jobs.hpp"
 #include "services/hub/state/frame_load.hpp"
@@ -156,15 +157,17 @@ struct State {
 
   // Each of these is changed only by the rules that its comment names.
   std::map<WorkerId, TestedPartitions> probations;  // verification/probation
-  SpotChecks spot_checks;                           // verification/spot_checker
-  std::map<WorkerId, Accelerator> accelerators;     // workers/accelerators
-  std::map<Peer, RefusedPeer> refused;              // workers/refused_peers
-  Managers managers;                                // models/snapshots
-  bus::Announcement control;                        // driver/core
-  SessionChanged session;                           // driver/core
-  BrokerHealth broker;                              // jobs/outbox
-  OutboxExtent outbox;                              // jobs/outbox
-  std::vector<InvariantViolation> violations;       // driver/begin; they have restarted the hub.
+  Checks checks;                                    // verification/checker
+  std::set<JobId> doubted;  // verification/reputations; retention spares these jobs.
+  SpotChecks spot_checks;   // verification/spot_checker
+  std::map<WorkerId, Accelerator> accelerators;  // workers/accelerators
+  std::map<Peer, RefusedPeer> refused;           // workers/refused_peers
+  Managers managers;                             // models/snapshots
+  bus::Announcement control;                     // driver/core
+  SessionChanged session;                        // driver/core
+  BrokerHealth broker;                           // jobs/outbox
+  OutboxExtent outbox;                           // jobs/outbox
+  std::vector<InvariantViolation> violations;    // driver/begin; they have restarted the hub.
 };
 
 // The base of the classes that hold the rules for jobs. They may read the whole state, emit effects

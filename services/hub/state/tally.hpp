@@ -52,6 +52,8 @@ struct Tally {
   std::int64_t split = 0;   // verdicts: no quorum
   std::int64_t right = 0;   // spot checks
   std::int64_t wrong = 0;
+  std::int64_t checks_passed = 0;  // background checks
+  std::int64_t checks_failed = 0;
   std::int64_t checkpoints = 0;  // feature maps stored
   std::int64_t checkpoint_bytes = 0;
 };

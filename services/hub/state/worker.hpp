@@ -47,6 +47,7 @@ struct Worker {
   std::vector<Milliseconds> faults_at;       // The times of the latest ones.
   std::int64_t done = 0;
   std::int64_t compute_us = 0;
+  double busy_ms = 0;  // It also covers votes, checks and attempts that were not stored.
 };
 
 struct Abilities {

@@ -106,7 +106,9 @@ bool WorkerRegistry::note_computed(const WorkerId& id, const protocol::TaskKey& 
   if (worker == nullptr) return false;
   const bool was_late = worker->straggles_with == task;
   if (was_late) worker->straggles_with.reset();
-  return worker->credits.computed(task, compute_ms, now) || was_late;
+  const bool is_news = worker->credits.computed(task, compute_ms, now) || was_late;
+  if (is_news) worker->busy_ms += compute_ms;
+  return is_news;
 }
 
 bool WorkerRegistry::add_weight_fault(const WorkerId& id, std::uint64_t number, Milliseconds now) {

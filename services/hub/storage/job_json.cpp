@@ -88,6 +88,9 @@ JobRecord job_from_json(const json& in) {
   summary.id = JobId(in.at("job").get<std::string>());
   summary.model = ModelName(in.at("model").get<std::string>());
   summary.plan = PlanId(in.at("plan").get<std::string>());
+  summary.revision = in.value("revision", "");
+  for (const json& worker : in.value("makers", json::array()))
+    summary.makers.emplace_back(worker.get<std::string>());
   summary.state = state_from_record(in.at("state").get<std::string>());
   summary.sequence = in.at("sequence").get<std::uint64_t>();
   summary.ended = in.value("ended", summary.sequence);  // of older records
@@ -157,6 +160,11 @@ Blob encode_job(const JobRecord& job) {
   if (summary.keeps_newest) out.key("keep").add(kNewest);
   if (summary.known_image) out.key("known_image").add(*summary.known_image);
   out.key("latency").add(summary.latency_ms);
+  if (!summary.makers.empty()) {
+    out.key("makers").open('[');
+    for (const WorkerId& worker : summary.makers) out.add(worker.text);
+    out.close(']');
+  }
   out.key("model").add(summary.model.text);
   if (!summary.name.empty()) out.key("name").add(summary.name);
   out.key("next_event").add(job.next_event);
@@ -165,6 +173,7 @@ Blob encode_job(const JobRecord& job) {
   out.key("partitions").add(summary.partitions);
   out.key("plan").add(summary.plan.text);
   out.key("recoveries").add(summary.recoveries);
+  if (!summary.revision.empty()) out.key("revision").add(summary.revision);
   out.key("sequence").add(summary.sequence);
   if (!summary.source.empty()) out.key("source").add(summary.source);
   out.key("state").add(state_in_record(job));

@@ -41,9 +41,12 @@ inline void from_json(const nlohmann::json& in, ModelSpec& spec) {
   if (!decoded) throw std::invalid_argument(decoded.error().message);
   spec = std::move(*decoded);
 }
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(EarlierVersion, revision, deployed_unix_ms, origin,
+                                                spec, files)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelRecord, name, files, spec, state, problem,
                                                 plan, plan_json, bundles, routes, waits_for, origin,
-                                                former_revision)
+                                                former_revision, deployed_unix_ms, earlier,
+                                                plan_revision)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(WorkerInfo, id, incarnation, memory_bytes, cores,
                                                 safe_zone, isa, arithmetic, max_batch, capabilities)
 // How busy a worker was says nothing after a restart.
@@ -53,7 +56,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Condition, sending_rate, arrivin
 
 namespace voting {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Reputation, agreements, lies, in_a_row, quarantined,
-                                                quarantines)
+                                                quarantines, doubted_from_unix_ms,
+                                                doubted_until_unix_ms)
 }  // namespace voting
 
 }  // namespace hyps

@@ -41,6 +41,7 @@ std::ptrdiff_t count_collisions(const State& s, const Ballot& ballot, const Atte
 }
 
 bool is_awaited(const State& s, const WorkerId& worker, const protocol::TaskKey& key) {
+  if (s.checks.awaits(worker, key)) return true;
   const Task* task = s.jobs.find_task(key);
   // The job may be closing already, while a full disk delays the write of its result.
   if (task != nullptr && task->is(Task::State::storing) && task->with(worker) != nullptr)

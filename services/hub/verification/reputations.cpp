@@ -1,12 +1,58 @@
 #include "services/hub/verification/reputations.hpp"
 
+#include <algorithm>
+#include <ranges>
+
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
 
 namespace hyps::hub {
+namespace {
+
+std::int64_t retention_ms(const State& s) {
+  return Milliseconds(std::chrono::hours(s.config.keep_feature_maps_hours)).count();
+}
+
+}  // namespace
+
+bool is_in_doubt(const State& s, const JobSummary& job) {
+  return std::ranges::any_of(job.makers, [&](const WorkerId& worker) {
+    const voting::Reputation& reputation = s.workers.reputation(worker);
+    return job.finished_unix_ms >= reputation.doubted_from_unix_ms &&
+           job.accepted_unix_ms <= reputation.doubted_until_unix_ms;
+  });
+}
+
+void Reputations::doubt(const WorkerId& worker, std::int64_t from_unix_ms) {
+  voting::Reputation reputation = workers_.reputation(worker);
+  // A second fault must not hide the jobs of the first while the operator may still need them.
+  const bool continues = s_.now.unix_ms - reputation.doubted_until_unix_ms < retention_ms(s_);
+  reputation.doubted_from_unix_ms =
+      continues ? std::min(from_unix_ms, reputation.doubted_from_unix_ms) : from_unix_ms;
+  reputation.doubted_until_unix_ms = s_.now.unix_ms;
+  workers_.set_reputation(worker, reputation);
+  save(worker, /*has_changed=*/false);
+  spare_doubted_jobs();
+}
+
+void Reputations::spare_doubted_jobs() {
+  doubted_.clear();
+  const auto add = [&](const JobSummary& job) {
+    if (std::ssize(doubted_) < s_.config.keep_finished_jobs &&
+        s_.now.unix_ms - job.finished_unix_ms < retention_ms(s_) && is_in_doubt(s_, job))
+      doubted_.insert(job.id);
+  };
+  for (const auto& [place, job] : s_.jobs.active()) add(job.summary());
+  const auto& done = s_.finished.kept(JobState::done).jobs;
+  for (const auto& [ended, id] : done | std::views::reverse) add(s_.finished.at(id).summary);
+}
 
 void Reputations::count_fault(const WorkerId& worker, const protocol::TaskKey& task,
-                              const std::string& why) {
+                              const std::string& why, std::optional<std::int64_t> right_unix_ms) {
+  if (!workers_.is_quarantined(worker)) {
+    const Checks::Passed* passed = lookup(s_.checks.passed, worker);
+    doubt(worker, right_unix_ms.value_or(passed == nullptr ? 0 : passed->unix_ms));
+  }
   io_.log(Log::Level::error, "worker.lied",
           {{"worker", worker.text},
            {"job", task.job.text},

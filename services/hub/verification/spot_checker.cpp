@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "common/cluster/protocol/isa.hpp"
 #include "common/cluster/voting/audit.hpp"
 #include "common/cluster/voting/known.hpp"
 #include "common/plan/partition/levels.hpp"
@@ -90,7 +89,7 @@ std::string spot_check_problem(const State& s, const ModelName& model) {
 }
 
 SpotChecker::SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake,
-                         Reputations& reputations)
+                         Reputations& reputations, Checker& checker)
     : Rules(state),
       jobs_(state.jobs),
       checks_(state.spot_checks),
@@ -98,6 +97,7 @@ SpotChecker::SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake,
       lifecycle_(lifecycle),
       intake_(intake),
       reputations_(reputations),
+      checker_(checker),
       read_range_(std::bind_front(read_range, std::ref(state))) {}
 
 void SpotChecker::maybe_start(const ModelName& name) {
@@ -227,11 +227,7 @@ void SpotChecker::judge(const Job& job, const Audit& audit) {
   for (const Task& task : job.tasks()) {
     // A recomputed checkpoint may not be the one that the next worker received.
     if (job.has_recomputed() || !task.maker()) continue;
-    if (std::ranges::count(findings.liars, task.index()) > 0) {
-      accuse(task, "returned a wrong output for a known input", note);
-    }
-    if (contradicts_itself(task))
-      accuse(task, "returned a different output for the same input earlier", note);
+    if (std::ranges::count(findings.liars, task.index()) > 0) accuse(task, note);
   }
   if (findings.suspect && note.liars.empty()) {
     const Task& task = job.task(*findings.suspect);
@@ -247,25 +243,8 @@ void SpotChecker::judge(const Job& job, const Audit& audit) {
   conclude(job, std::move(note));
 }
 
-// Whether the same process has produced other bytes from the same inputs in an earlier check.
-bool SpotChecker::contradicts_itself(const Task& task) {
-  const Worker* worker = s_.workers.find(task.maker()->worker);
-  if (!task.has_inputs() || !task.has_outputs() ||
-      (worker != nullptr && worker->info.isa == protocol::kClusterIsa)) {
-    return false;
-  }
-  SpotChecks::Trace trace{*task.maker(), task.inputs(), {}};
-  for (const auto& output : task.partition().outputs)
-    trace.outputs.push_back(task.job().tensors().at(output.name).ref);
-  auto& before =
-      checks_.traces[{task.key().plan, task.key().partition, *task.job().summary().known_image}];
-  const bool differs = before.maker == trace.maker && before.inputs == trace.inputs &&
-                       before.outputs != trace.outputs;
-  before = std::move(trace);
-  return differs;
-}
-
-void SpotChecker::accuse(const Task& task, const std::string& why, SpotCheckNote& note) {
+void SpotChecker::accuse(const Task& task, SpotCheckNote& note) {
+  const std::string why = "returned a wrong output for a known input";
   const WorkerId& worker = task.maker()->worker;
   note.detail += fmt::format("{}{} of {} {}", note.detail.empty() ? "" : "; ",
                              task.key().partition.text, worker.text, why);
@@ -294,12 +273,11 @@ void SpotChecker::conclude(const Job& job, SpotCheckNote note) {
   tally_.wrong += is_wrong ? 1 : 0;
   tally_.right += note.outcome == SpotCheckNote::Outcome::right ? 1 : 0;
   if (is_wrong) checks_.due.insert(note.model);
+  if (is_wrong && note.liars.empty()) checker_.hurry(job.summary().plan);
   io_.log(is_wrong ? Log::Level::error : Log::Level::info, "spot_check",
           {{"model", note.model.text}, {"job", note.job.text}, {"detail", note.detail}});
   checks_.notes.push_back(std::move(note));
   if (checks_.notes.size() > kMaxSpotCheckNotes) checks_.notes.pop_front();
-  std::erase_if(checks_.traces,
-                [&](const auto& trace) { return !s_.plans.contains(std::get<0>(trace.first)); });
   forget(job.id());
 }
 

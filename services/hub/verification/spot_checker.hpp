@@ -5,7 +5,7 @@
 #include "common/cluster/voting/audit.hpp"
 #include "services/hub/jobs/intake.hpp"
 #include "services/hub/jobs/lifecycle.hpp"
-#include "services/hub/verification/reputations.hpp"
+#include "services/hub/verification/checker.hpp"
 
 namespace hyps::hub {
 
@@ -21,7 +21,8 @@ class SpotChecker : Rules {
   using ReadRange = std::function<void(const Digest& file, std::uint64_t begin, std::uint64_t end,
                                        Io::OnRead then)>;
 
-  SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake, Reputations& reputations);
+  SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake, Reputations& reputations,
+              Checker& checker);
 
   // A user's job was accepted. Now and then, a check follows it.
   void maybe_start(const ModelName& model);
@@ -38,8 +39,7 @@ class SpotChecker : Rules {
   void compare_next(const AuditPtr& audit);
   void compare(const AuditPtr& audit, const std::string& tensor, const Result<Blob>& whole);
   void judge(const Job& job, const Audit& audit);
-  bool contradicts_itself(const Task& task);
-  void accuse(const Task& task, const std::string& why, SpotCheckNote& note);
+  void accuse(const Task& task, SpotCheckNote& note);
   void give_up(const JobId& id, const std::string& why);
   void conclude(const Job& job, SpotCheckNote note);
   void forget(const JobId& id);
@@ -50,6 +50,7 @@ class SpotChecker : Rules {
   Lifecycle& lifecycle_;
   Intake& intake_;
   Reputations& reputations_;
+  Checker& checker_;
   const ReadRange read_range_;
 };
 

@@ -8,6 +8,7 @@
 #include "common/cluster/voting/compare.hpp"
 #include "services/hub/scheduler/electorate.hpp"
 #include "services/hub/tasks/second_tries.hpp"
+#include "services/hub/verification/check.hpp"
 
 namespace hyps::hub {
 
@@ -34,19 +35,6 @@ bool is_taken(const Ballot& ballot, const Attempt& replica) {
   const Attempt* taken = lookup(ballot.copies, ballot.forwarded);
   return taken != nullptr && taken->done &&
          std::ranges::is_permutation(replica.done->outputs, taken->done->outputs);
-}
-
-// Only fp32 tensors can be compared with a tolerance.
-bool needs_exact_votes(const partition::Partition& step) {
-  return step.kind == partition::Kind::ingest
-             ? std::ranges::any_of(step.outputs,
-                                   [](auto& one) { return one.type != cnn::DType::f32; })
-             : !partition::has_layers(step.kind);
-}
-
-// Other libraries may decode HEIC or a damaged file differently.
-bool depends_on_decoders(const Task& task) {
-  return has_tensor(task.partition().inputs, partition::kImageTensor);
 }
 
 bool has_other_decoders(const Ballot& ballot, const WorkerId& worker,
@@ -110,7 +98,7 @@ void Voting::open_ballot(Task& task) {
   ballot.wanted = ballot.replication.quorum;
   ballot.outputs = task.partition().outputs.size();
   ballot.inputs = task.inputs();
-  ballot.depends_on_decoders = depends_on_decoders(task);
+  ballot.depends_on_decoders = depends_on_decoders(task.partition());
   ballot.is_exact = needs_exact_votes(task.partition());
   for (const protocol::Route& route : asked) ask(task, ballot, {route.worker, route.epoch});
 }

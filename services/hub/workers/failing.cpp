@@ -17,7 +17,8 @@ void note_load_failure(State& s, const Worker& worker, const protocol::WorkerPro
   if ((problem.code != cannot_fetch && problem.code != cannot_load) || plan == nullptr ||
       std::ranges::count(worker.excused, problem) > 0 ||
       std::ranges::none_of(worker.assigned->partitions, is_named) ||
-      has_loaded(worker, plan->id, problem.partition))
+      has_loaded(worker, plan->id, problem.partition) ||
+      s.checks.is_held(worker.info.id, {plan->id, problem.partition}))
     return;
   s.health.add(worker.info.id, {plan->model,
                                 {plan->id, problem.partition},
@@ -47,7 +48,7 @@ void avoid_faulty_memory(State& s, const Worker& worker) {
 
 }  // namespace
 
-void on_weight_fault(State& s, Attempts& attempts, const WorkerId& id,
+void on_weight_fault(State& s, Attempts& attempts, Reputations& reputations, const WorkerId& id,
                      const protocol::Heartbeat& report) {
   const protocol::WeightFault& fault = report.fault;
   const Worker* worker = s.workers.find(id);
@@ -58,7 +59,9 @@ void on_weight_fault(State& s, Attempts& attempts, const WorkerId& id,
   const bool is_known = plan != nullptr && plan->plan.find(fault.partition) != nullptr;
   const auto intact_ms_ago =
       std::min(fault.intact_ms_ago, static_cast<std::uint64_t>(s.now.unix_ms));
-  const std::time_t intact_at = (s.now.unix_ms - static_cast<std::int64_t>(intact_ms_ago)) / 1000;
+  const std::int64_t intact_unix_ms = s.now.unix_ms - static_cast<std::int64_t>(intact_ms_ago);
+  const std::time_t intact_at = intact_unix_ms / 1000;
+  reputations.doubt(id, intact_unix_ms);
   const std::string story = fmt::format(
       "{} found that a weight of {} had changed in its memory or on its disk, and loaded it again. "
       "Its "

@@ -3,13 +3,15 @@
 #include <set>
 #include <string>
 
+#include "services/hub/models/versions.hpp"
+
 namespace hyps::hub {
 namespace {
 
 // Other options or labels leave most bundles as they are, so they make no other network.
-Digest network_of(const protocol::ModelRecord& model) {
+Digest network_of(const std::vector<protocol::FileRef>& files) {
   std::string text;
-  for (const protocol::FileRef& file : model.files) {
+  for (const protocol::FileRef& file : files) {
     const bool is_setting = file.name.ends_with(protocol::kSpecFile) ||
                             file.name.ends_with("labels.txt") || file.name.starts_with("known");
     if (!is_setting) text += file.digest.hex();
@@ -24,8 +26,10 @@ void name_networks(const State& s, protocol::Assign& assign) {
   for (const auto* models : {&s.models.current(), &s.models.successors()}) {
     for (const auto& [name, model] : *models) {
       if (model.files.empty()) continue;  // This revision has failed.
-      const Digest network = network_of(model);
+      const Digest network = network_of(model.files);
       networks.insert(network);
+      if (const auto* previous = previous_version(model))
+        networks.insert(network_of(previous->files));
       for (protocol::AssignedPartition& partition : assign.partitions) {
         if (partition.plan == model.plan) partition.network = network;
       }

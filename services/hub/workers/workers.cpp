@@ -32,9 +32,19 @@ void add_accelerator_work(const PlanState& plan, const Worker& worker, protocol:
   }
 }
 
+// A partition that is held only for background checks has no route.
+bool is_only_checked(const State& s, const PlanState& plan, const PartitionName& name,
+                     const Worker& worker) {
+  return s.checks.is_held(worker.info.id, {plan.id, name}) &&
+         route_to(plan, name, worker.info.id) == nullptr;
+}
+
 std::set<PartitionKey> reserves_of(const State& s, const Worker& worker) {
   std::set<PartitionKey> reserves;
   for (const auto& [id, plan] : s.plans) {
+    for (const partition::Partition& part : plan.declared()) {
+      if (is_only_checked(s, plan, part.name, worker)) reserves.emplace(id, part.name);
+    }
     for (const PartitionName& name : reserves_on(s, plan, worker)) {
       if (may_run(worker, *plan.plan.find(name))) reserves.emplace(id, name);
     }
@@ -55,14 +65,14 @@ protocol::Assign work_of(const State& s, const Worker& worker) {
       if (route == nullptr && tested != nullptr && tested->plan == id &&
           tested->routes.contains(partition.name))
         route = tested->routes.at(partition.name).data();
-      if (route == nullptr) continue;
+      if (route == nullptr && !is_only_checked(s, plan, partition.name, worker)) continue;
       if (!may_run(worker, partition)) continue;
       protocol::AssignedPartition assigned{id,
                                            partition.name,
                                            partition::to_string(partition.kind),
                                            static_cast<std::uint64_t>(partition.memory_bytes()),
                                            {},
-                                           route->epoch};
+                                           route == nullptr ? 1 : route->epoch};
       for (const auto& bundle : plan.bundles) {
         if (bundle.partition == partition.name) assigned.files = bundle.files;
       }

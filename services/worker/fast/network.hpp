@@ -36,6 +36,7 @@ struct Network {
   std::unique_ptr<engine::Executable> executable;
   std::string arithmetic = {};               // It is empty without --fast.
   std::shared_ptr<ImageStages> stages = {};  // It is null if the input keeps its shape.
+  std::string numerics = {};                 // As in protocol::TaskDone, without the shape.
 };
 
 // Whether a worker can spare the memory. Otherwise it computes as without --fast, which can stream.

@@ -89,6 +89,7 @@ hub::Config Cluster::hub_config() {
   config.worker_ahead_ms = world.random.below(2) == 0 ? 0 : 400;
   config.max_timeline_events = world.random.below(2) == 0 ? 12 : 500;
   // So that a job that fails has failed for a reason the simulation knows.
+  config.background_check_ms = 3000;
   config.max_attempts = 1000;
   config.max_losses = config.max_workers_lost = 1'000'000;
   if (voting_.replicas > 1 && voting_.liars == 0 && world.random.below(3) == 0) {

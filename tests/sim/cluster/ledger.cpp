@@ -189,6 +189,7 @@ struct Ledger::Judge {
 };
 
 void Ledger::on_effect(const hub::State& state, const hub::Effect& effect) {
+  for (const auto& [id, plan] : state.plans) note_plan(id);
   std::visit(Judge{*this, state}, effect);
 }
 

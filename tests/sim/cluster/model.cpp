@@ -209,8 +209,10 @@ std::size_t plan_index(std::size_t shape, const partition::Replication& replicat
   return (first + static_cast<std::size_t>(found - all.begin())) * kShapes + shape;
 }
 
-const Plan* find_plan(const PlanId& id) {
-  static const std::map<PlanId, const Plan*> by_id = [] {
+namespace {
+
+std::map<PlanId, const Plan*>& plans_by_id() {
+  static std::map<PlanId, const Plan*> by_id = [] {
     std::map<PlanId, const Plan*> made;
     for (const Plan& known : plans()) {
       made[known.id()] = &known;
@@ -218,6 +220,20 @@ const Plan* find_plan(const PlanId& id) {
     }
     return made;
   }();
+  return by_id;
+}
+
+}  // namespace
+
+void note_plan(const PlanId& id) {
+  if (find_plan(id) != nullptr) return;
+  const Plan* known = find_plan(PlanId(id.text.substr(0, id.text.rfind('-'))));
+  if (known == nullptr) return;
+  plans_by_id()[id] = plans_by_id()[PlanId(seal::pseudonym(kAliasKey, id.text))] = known;
+}
+
+const Plan* find_plan(const PlanId& id) {
+  const auto& by_id = plans_by_id();
   const auto found = by_id.find(id);
   return found == by_id.end() ? nullptr : found->second;
 }

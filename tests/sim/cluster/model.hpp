@@ -41,6 +41,8 @@ std::size_t plan_index(std::size_t shape, const partition::Replication& replicat
                        bool has_regions);
 // By its id, or by what workers outside the safe zone are told.
 const partition::Plan* find_plan(const PlanId& id);
+// The hub lengthens a plan's ID if two revisions have that plan. find_plan then knows this ID too.
+void note_plan(const PlanId& id);
 inline constexpr const char* kAliasKey = "the same at each start";
 
 struct NamedFile {

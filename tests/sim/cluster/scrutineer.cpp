@@ -207,6 +207,7 @@ void Scrutineer::on_send(const hub::State& state, const hub::Send& send) {
   if (assignment == nullptr) return;
   const auto* run = &assignment->steps.front();
   const WorkerId worker(send.to.id);
+  if (state.checks.awaits(worker, run->task)) return;  // It belongs to no job.
   check_unseen(state, worker, *run);
   check_standby(state, worker, *run);
   check_quorum(state, run->task);

@@ -83,7 +83,8 @@ TEST_F(SavedForms, EveryOrdinaryOneResumesWithItsOwnLineBreak) {
 
 TEST_F(SavedForms, AFileOf070KeepsItsColumns) {
   const auto released = [](const std::string& text) {
-    return replaced(replaced(text.substr(3), ",probability,possibly_cut", ""), ",,\n", "\n");
+    return replaced(replaced(text.substr(3), ",probability,possibly_cut,revision", ""), ",,,\n",
+                    "\n");
   };
   const std::string one = released(complete("r.csv", "", {"a"}));
   ASSERT_TRUE(one.starts_with("key,state,image,label,score,objects,labels,findings,error\n"));
@@ -97,8 +98,8 @@ TEST(ResultFile, ACsvRowHasTheProbabilityAndTheMarkOfACut) {
   const std::string path = folder.path() / "r.csv";
   auto file = ResultFile::open(path, "settings");
   for (const auto& [result, end] :
-       {std::pair(R"({"top": [{"score": -0.1, "probability": 0.4}]})", ",,0.4000,\n"),
-        {R"({"detections": [], "possibly_cut": true})", ",,,\"true\"\n"}}) {
+       {std::pair(R"({"top": [{"score": -0.1, "probability": 0.4}]})", ",,0.4000,,\n"),
+        {R"({"detections": [], "possibly_cut": true})", ",,,\"true\",\n"}}) {
     ASSERT_TRUE(file->claim(result));
     ASSERT_TRUE(file->append(parse_json(result), {{.state = protocol::JobState::done}, result}));
     EXPECT_TRUE(read_file(path, 1U << 20U)->text().ends_with(end)) << result;

@@ -36,7 +36,7 @@ TEST_F(Fusion, StoresOnlyImageAndResultButReportsEveryPartition) {
 TEST_F(Fusion, RecomputesAnOutputOnceAndInvisiblyEvenAfterARestart) {
   w.crash_hub();
   w.start_hub();
-  w.settle();
+  pass(4000);  // The alert about the restart is written.
   const int writes = w.disk.writes;
   for (int i = 0; i < 2; ++i)
     EXPECT_EQ(w.answers("warm")[0]["outputs"][0]["digest"], fetch_output("warm"));

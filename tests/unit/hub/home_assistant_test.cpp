@@ -51,6 +51,11 @@ class HomeAssistant : public testing::Test {
     w.step(UserInput{ModelName("net"), Blob::copy_of(job), job, "my/answers", {}, source});
     w.settle();
   }
+  static bool is_of_cluster(const Publish& message) {
+    home_assistant::Settings settings;
+    settings.prefix = "homeassistant";
+    return message.topic.starts_with(topic_of(settings, home_assistant::cluster_device(), ""));
+  }
   // What the broker keeps of what it was told since.
   std::map<std::string, std::string> kept() {
     for (const Publish& e : std::exchange(w.published, {})) {
@@ -58,6 +63,10 @@ class HomeAssistant : public testing::Test {
       EXPECT_TRUE(e.retained);
       if (e.topic.ends_with("/availability") || e.topic.ends_with("/connected")) {
         availability_[e.topic] = e.payload;
+        continue;
+      }
+      if (is_of_cluster(e)) {
+        cluster_[e.topic.substr(e.topic.rfind('/') + 1)] = parse_json(e.payload);
         continue;
       }
       broker_.erase(e.topic);
@@ -84,6 +93,7 @@ class HomeAssistant : public testing::Test {
   std::map<std::string, std::string> broker_;
   std::map<std::string, std::string> availability_;
   std::string report_;
+  json cluster_;  // The messages about the cluster's own device.
   int jobs_ = 0;
 };
 
@@ -166,6 +176,24 @@ TEST_F(HomeAssistant, IsToldAnewWhenItOrTheBrokerHasBegun) {
   w.step(BusDisconnected{});
   w.step(BusConnected{});
   EXPECT_EQ(kept(), before);
+}
+
+TEST_F(HomeAssistant, HasASensorForTheClusterAndForEachWorker) {
+  w.add_worker("w2", true);
+  w.pass(3000);
+  kept();
+  EXPECT_EQ(cluster_["config"]["components"].size(), 3U);
+  EXPECT_EQ(cluster_["state"].dump(), R"({"faults":[],"workers":{"w1":"","w2":""}})");
+  w.kill_worker("w2");
+  w.pass(3000);
+  kept();
+  EXPECT_EQ(cluster_["state"]["workers"]["w2"], "offline");
+  EXPECT_EQ(cluster_["state"]["faults"].dump(), R"(["1 worker is offline"])");
+  const json before = std::exchange(cluster_, {});
+  w.step(ForeignMessage{"homeassistant/status", Blob::copy_of("online")});
+  w.pass(3000);
+  kept();
+  EXPECT_EQ(cluster_, before);
 }
 
 TEST_F(HomeAssistant, IsToldTheSameByAHubThatWasStartedAnew) {
@@ -324,7 +352,9 @@ TEST_F(HomeAssistant, GetsNoStateForEachFrameOfAnUnchangedScene) {
     w.beat();
   }
   ASSERT_GT(jobs_, 50);
-  const auto is_state = [](const Publish& one) { return one.topic.ends_with("/state"); };
+  const auto is_state = [](const Publish& one) {
+    return one.topic.ends_with("/state") && !is_of_cluster(one);
+  };
   EXPECT_EQ(std::ranges::count_if(w.published, is_state), 2);
   w.advance(10'000);
   EXPECT_EQ(state("net door")["job"], "job" + std::to_string(jobs_));

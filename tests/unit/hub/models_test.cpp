@@ -341,7 +341,7 @@ TEST_F(HubModels, RedeployReplacesTheModelForNewJobsAndOldOnesGoOn) {
   EXPECT_EQ(w.query("job", "job2")["plan"], w.plan.id().text);
   EXPECT_EQ(w.state().plans.size(), 1U) << "the old plan went with its last job";
   EXPECT_EQ(w.disk.keys(kPlans), 1U);
-  EXPECT_EQ(w.state().files.size(), 1U) << "and so did the old files";
+  EXPECT_EQ(w.state().files.size(), 2U) << "the old files stay for a rollback";
 }
 
 // Its network has nobody any more, and never will: the manager plans the new one only.

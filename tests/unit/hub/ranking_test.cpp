@@ -9,6 +9,9 @@ namespace {
 class Ranking : public Copies {
  protected:
   // One camera sends ten frames a second. Returns the results of each worker.
+  // A background check would take a large part of these few seconds.
+  Ranking() : Copies(unchecked_config()) {}
+
   std::map<std::string, int> film(int seconds) {
     w.published.clear();
     for (int i = 0; i < seconds * 10; ++i) {

@@ -179,23 +179,23 @@ TEST(HubSpotChecks, ALiarIsNamedAndShutOut) {
   EXPECT_EQ(w.answers("user2")[0]["top"], w.expected_top("image"));
 }
 
-// Who computes in a worker that is a cluster changes, and so do its bits. Those of a process do
-// not.
-TEST(HubSpotChecks, AClusterMayMakeOtherBitsOfTheSame) {
+// The workers that compute inside a nested cluster change, so its outputs may change too.
+TEST(HubSpotChecks, AWrongOneHastensTheBackgroundChecksOfAllButClusters) {
   for (const std::string isa : {"avx2", protocol::kClusterIsa}) {
     SpotWorld w;
     const std::string maker = w.holder("h02.0");
     w.workers.at(maker).info.isa = isa;
     for (const Event& event : w.workers.at(maker).hello()) w.step(event);
     w.run_dry();
-    const auto times = std::make_shared<int>(0);
-    w.workers.at(maker).lie = [times](const Blob& right) {
+    w.workers.at(maker).lie = [](const Blob& right) {
       std::string other(right.text());
-      // A slice, of which the known whole does not tell; of every other check.
-      if (other.starts_with("u#0") && ++*times / 2 % 2 == 0) other.back() ^= 1;
+      if (other.starts_with("u#0")) other.back() ^= 1;  // The reference has no slices.
       return Blob::of(std::move(other));
     };
-    w.ask(6);
+    for (int i = 0; i < 6; ++i) {
+      w.ask(1);
+      w.pass(500);
+    }
     EXPECT_EQ(w.accused().contains(maker), isa == "avx2") << w.checks();
   }
 }

@@ -80,7 +80,7 @@ TEST_F(Successors, AnswerWhenTheyAreReadyAndNotBefore) {
   EXPECT_EQ(plan_of_job("job4"), w_.plan.id().text);
   EXPECT_EQ(w_.disk.keys(kSuccessors), 0U);
   EXPECT_EQ(w_.disk.keys(kPlans), 1U);
-  EXPECT_EQ(w_.state().files.size(), 1U) << "the files of the one before are gone";
+  EXPECT_EQ(w_.state().files.size(), 2U) << "the previous version keeps its files";
 }
 
 TEST_F(Successors, ThatCannotBePlannedLeaveTheModelAlone) {

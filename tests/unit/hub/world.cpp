@@ -159,6 +159,7 @@ void World::before(const Effect& effect) {
     backup_parts.push_back(e->backup_file);
   dropped_backups += std::holds_alternative<DropOutgoingBackup>(effect) ? 1 : 0;
   if (const auto* e = std::get_if<ShrinkPicture>(&effect)) shrinking.push_back(e->file);
+  if (const auto* e = std::get_if<PostWebhook>(&effect)) webhooks.push_back(*e);
   syncs += std::holds_alternative<Sync>(effect) ? 1 : 0;
   reclaims += std::holds_alternative<ReclaimSpace>(effect) ? 1 : 0;
 }
@@ -405,6 +406,15 @@ void World::deploy() {
   if (!state().models.successors().empty()) load_next();
 }
 
+PlanId World::plan_id() const {
+  const PlanId id = plan.id();
+  for (const Place place : {Place::successor, Place::model}) {
+    const auto* model = state().models.find(place, ModelName(plan.model));
+    if (model != nullptr && model->plan.text.starts_with(id.text)) return model->plan;
+  }
+  return id;
+}
+
 void World::route_all() {
   std::vector<std::string> safe;
   std::vector<std::string> all(alive.begin(), alive.end());
@@ -412,7 +422,7 @@ void World::route_all() {
   for (const auto& id : all) {
     if (zones.at(id)) safe.push_back(id);
   }
-  const PlanState* latest = state().plans.find(plan.id());
+  const PlanState* latest = state().plans.find(plan_id());
   const PlanState& current = latest != nullptr ? *latest : state().plans.begin()->second;
   protocol::SetRoutes set{current.id, {}, ""};
   std::size_t turn = 0;

@@ -42,6 +42,12 @@ inline Config counted_config() {
   return config;
 }
 
+inline Config unchecked_config() {
+  Config config = counted_config();
+  config.background_check_ms = 0;
+  return config;
+}
+
 class World : bus::Outlet, Rounds::Witness {
  public:
   World();
@@ -71,6 +77,8 @@ class World : bus::Outlet, Rounds::Witness {
   void add_worker(const std::string& id, bool safe);
   void kill_worker(const std::string& id);  // the broker tells
   void start_worker(const std::string& id);
+  // The ID of `plan`, which is longer if an earlier revision has the same plan.
+  [[nodiscard]] PlanId plan_id() const;
   void route_all();  // the manager places every partition on a worker that is alive
   void load_next();  // workers have loaded what was deployed over a model: it takes over
   void infer(const std::string& job_id, const std::string& image = "image",
@@ -138,6 +146,7 @@ class World : bus::Outlet, Rounds::Witness {
   std::vector<std::string> backup_parts;
   int dropped_backups = 0;
   std::vector<Blob> shrinking;                                         // begun
+  std::vector<PostWebhook> webhooks;                                   // The test replies.
   int reclaims = 0;                                                    // begun
   std::map<std::pair<std::string, std::string>, int> computed_before;  // by workers that died
   std::vector<std::string> violations;
