@@ -212,22 +212,33 @@ void Dispatcher::update_frame_load(bool has_backlog) {
 void Dispatcher::dispatch_ready_tasks(Job& job) {
   const PlanState& plan = *job.plan();
   if (plan.fused && job.is_idle()) job.set_fused(should_fuse(s_, plan, job));
+  // A tile that has a choice must not take the only worker of another tile.
+  std::vector<std::size_t> with_choice;
   for (const std::size_t index : plan.order) {
     Task& task = job.task(index);
     if (task.is(Task::State::voting)) voting_.add_replicas(task);
-    if (!task.is_ready() || !task.is_due(s_.now.steady) || awaits_verdicts(s_, task)) continue;
-    if (!task.is_replicated())
-      lifecycle_.close_ballot(task.key());  // A step can lose its replicas.
-    const protocol::Route* route =
-        is_fused_frame(job) ? choose_route_for_frame(s_, task) : choose_route(s_, task);
-    if (task.is_replicated() && !voting_.skips_vote(task, route)) {
-      voting_.open_or_continue(task);
-    } else if (route != nullptr) {
-      const Reuse reuse = choose_reuse(s_, task, workers_.at(route->worker));
-      if (reuse == Reuse::wait) continue;
-      task.set_reuse(reuse == Reuse::yes);
-      dispatch(task, *route);
+    if (!task.is_ready()) continue;
+    if (task.routes().size() > 1 && !task.is_replicated()) {
+      with_choice.push_back(index);
+    } else {
+      dispatch_if_due(task);
     }
+  }
+  for (const std::size_t index : with_choice) dispatch_if_due(job.task(index));
+}
+
+void Dispatcher::dispatch_if_due(Task& task) {
+  if (!task.is_ready() || !task.is_due(s_.now.steady) || awaits_verdicts(s_, task)) return;
+  if (!task.is_replicated()) lifecycle_.close_ballot(task.key());  // A step can lose its replicas.
+  const protocol::Route* route =
+      is_fused_frame(task.job()) ? choose_route_for_frame(s_, task) : choose_route(s_, task);
+  if (task.is_replicated() && !voting_.skips_vote(task, route)) {
+    voting_.open_or_continue(task);
+  } else if (route != nullptr) {
+    const Reuse reuse = choose_reuse(s_, task, workers_.at(route->worker));
+    if (reuse == Reuse::wait) return;
+    task.set_reuse(reuse == Reuse::yes);
+    dispatch(task, *route);
   }
 }
 

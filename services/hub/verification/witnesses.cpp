@@ -49,18 +49,22 @@ bool Witnesses::is_eligible(const Request& request, const WorkerId& id) const {
 WorkerId Witnesses::choose(const Request& request) const {
   const PlanState& plan = request.plan;
   const PartitionName& name = plan.plan.partitions[request.index].name;
+  const auto compute_ms = [&](const Worker& worker) {
+    return plan.costs.compute_ms(request.index, worker.device, s_.now.steady);
+  };
   const auto rank = [&](const WorkerId& id) {
     const Worker& worker = s_.workers.at(id);
     const Milliseconds* failed_at = lookup(failed_at_, std::tuple(id, plan.id, request.index));
     const Milliseconds* booked_until = lookup(booked_until_, id);
     const bool is_unlike = worker.info.arithmetic != request.checked.info.arithmetic;
+    const bool is_slow = compute_ms(worker) > 2 * compute_ms(request.checked);
     const bool has_route = route_to(plan, name, id) != nullptr;
     const bool is_held = s_.checks.is_held(id, {plan.id, protocol::main_stage_of(name)});
     // A third vote is rare, so it is worth a download if that makes it exact.
     const bool is_third = !request.except.empty();
     return std::tuple(failed_at == nullptr ? Milliseconds::min() : *failed_at,
                       !worker.info.safe_zone, is_third && is_unlike, !has_route,
-                      !has_route && !is_held, is_unlike,
+                      !has_route && !is_held, is_slow, is_unlike,
                       has_route || is_held ? 0 : assigned_bytes(worker),
                       booked_until == nullptr ? Milliseconds::min() : *booked_until);
   };
