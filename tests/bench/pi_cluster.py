@@ -30,7 +30,7 @@ def enter_network(file):
 class PiCluster(contextlib.ExitStack):
     """The calling thread enters the cluster's network, so each cluster needs its own thread."""
 
-    def start(self, devices, memory, profile, cores, rate="1gbit"):
+    def start(self, devices, memory, profile, cores, rate="1gbit", workers=None):
         """A single device is the baseline, so it gets a fast disk."""
         self.name = f"pis{threading.get_native_id()}"
         self.testbed = [ROOT / "tests/testbed/testbed", "--name", self.name]
@@ -57,18 +57,23 @@ class PiCluster(contextlib.ExitStack):
         self.service(1, "manager", "cache_dir=manager")
         self.manager = self.processes[-1]
         self.service(1, "voter")
-        for i in range(1, devices + 1):
-            self.service(i, "worker", f"id=w{i}", f"memory={memory}", "zone=safe",
-                         f"cache_dir=w{i}")
-        self.connect(devices)
+        self.hub_command = self.processes[1].args
+        for device in range(1, (workers or devices) + 1):
+            self.add_worker(device, memory)
+        self.connect(workers or devices)
 
-    def kill_hub(self):
+    def add_worker(self, device, memory):
+        self.service(device, "worker", f"id=w{device}", f"memory={memory}", "zone=safe",
+                     f"cache_dir=w{device}")
+
+    def kill_hub(self, *options):
         """Starts it again at once."""
         hub = self.processes[1]
         hub.kill()
         hub.wait()
         with open(self.home / "log", "a") as log:
-            self.processes[1] = subprocess.Popen(hub.args, cwd=self.home, stdout=log, stderr=log)
+            self.processes[1] = subprocess.Popen([*self.hub_command, *options], cwd=self.home,
+                                                 stdout=log, stderr=log)
 
     def spawn(self, device, *command):
         """hyps tells machines apart by their boot IDs, so each device gets its own."""

@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import time
 import unittest
 import urllib.error
@@ -14,6 +15,9 @@ from crossings import CLIP
 from installation import ROOT, Installation, eventually, free_port
 from secured import SecuredInstallation
 from sources import start_webcam
+
+sys.path.append(str(ROOT / "tests/bench"))
+from pi_cluster import PiCluster  # noqa: E402
 
 PROGRAMS = Path(os.environ["HOME_PREFIX"], "bin")
 
@@ -130,6 +134,17 @@ class HomeAssistant(unittest.TestCase):
         eventually(lambda: not [name for name in self.ask()["registered"] if "street" in name])
         self.assertEqual(site.log("assistant"), "")
 
+    def test_the_cluster_and_each_worker(self):
+        for entity in "cluster", "worker_w1", "worker_w2":
+            self.becomes(f"binary_sensor.hyps_{entity}", "off")
+        self.site.kill("w2")
+        for entity, state in ("cluster", "on"), ("worker_w2", "on"), ("worker_w1", "off"):
+            self.becomes(f"binary_sensor.hyps_{entity}", state)
+        self.site.hyps("drain", "w2", "--forget")
+        self.becomes("binary_sensor.hyps_cluster", "off")
+        self.becomes("binary_sensor.hyps_worker_w2", "None")
+        self.assertEqual(self.site.log("assistant"), "")
+
 
 class BridgedFromASecuredCluster(HomeAssistant):
     installation = SecuredInstallation
@@ -163,3 +178,31 @@ class Ntfy(unittest.TestCase):
         message = json.loads(eventually(lambda: fetch(f"http://{address}/door/json?poll=1")))
         self.assertEqual(message["message"], "Person entered")
         eventually(lambda: "attachments not allowed" in site.hyps("get", "status"))
+
+    @unittest.skipUnless(os.geteuid() == 0, "emulated devices need root")
+    def test_a_pulled_cable_gives_one_message_and_its_return_another(self):
+        cluster, address = self.enterContext(PiCluster()), "10.77.0.1:8000"
+        cluster.start(3, "64M", "pi5:80", 0.25)
+        cluster.spawn("hub", PROGRAMS / "ntfy", "serve", "--listen-http", address)
+        cluster.deploy(ROOT / "models/shapes.onnx")
+        eventually(lambda: fetch(f"http://{address}/v1/health"))
+        cluster.hyps("alerts", "--webhook", f"http://{address}/pis", "--test")
+
+        def messages():
+            lines = fetch(f"http://{address}/pis/json?poll=1").splitlines()
+            time.sleep(0.5)  # ntfy limits the rate of requests.
+            return [json.loads(line)["message"] for line in lines][1:]
+
+        def cable(state):
+            subprocess.run(["ip", "-n", f"hyps-{cluster.name}-switch", "link", "set", "port-3",
+                            state], check=True)
+
+        cable("down")
+        pulled = time.monotonic()
+        [message] = eventually(messages)
+        print(f"After {time.monotonic() - pulled:.1f} s, ntfy has: {message}")
+        self.assertRegex(message, "^w3 ")
+        cable("up")
+        time.sleep(60)
+        self.assertRegex(eventually(lambda: messages()[1:])[0], "^Resolved after .*: w3 is offline")
+        self.assertEqual(len(messages()), 2)

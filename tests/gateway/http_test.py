@@ -64,6 +64,8 @@ class Http(unittest.TestCase):
         site.hyps("deploy", ROOT / "models/shapes.onnx")
         for path in DETECT, "/v1/vision/custom/det", "/v1/vision/custom/ipcam-general":
             self.assertEqual(site.curl(path, *frigate)["predictions"], [person, couch])
+        self.assertEqual(site.curl(DETECT, *frigate)["revision"],
+                         site.json("describe", "model", "det")["revision"])
         for target in "/" + DETECT, "/v1//vision/detection/", DETECT[1:]:
             reply = site.curl("/", "--request-target", target, *frigate)
             self.assertEqual(reply.get("predictions"), [person, couch], (target, reply))
@@ -149,8 +151,10 @@ class Http(unittest.TestCase):
         site.hyps("deploy", "tiled.onnx", "--tiles", "conv=2")
         self.assertEqual(site.call("/v2/models/tiled")[1]["inputs"], [image])
         body = json.dumps({"inputs": [image | {"data": list(range(128 * 128)) * 3}]})
-        output, = site.call("/v2/models/tiled/infer", body)[1]["outputs"]
-        self.assertEqual(output["data"], list(range(0, 3 * 128 * 128, 3)))
+        reply = site.call("/v2/models/tiled/infer", body)[1]
+        self.assertEqual(reply["outputs"][0]["data"], list(range(0, 3 * 128 * 128, 3)))
+        self.assertEqual(reply["parameters"]["revision"],
+                         site.json("describe", "model", "tiled")["revision"])
 
     def test_kserve_with_tiles_of_int32(self):
         site = self.site.start()

@@ -41,6 +41,7 @@ COMMANDS = {
     "replay": "JOB", "cancel": "--model idle", "drain": "w1 --undo", "backup": "b-ME",
     "plan": "det.onnx --cluster", "profile": "--worker w1 --probes 30 --threads 1 --dir profiles",
     "deploy": "det.onnx --name m-ME", "remove": ("m-ME", "deploy det.onnx --name m-ME"),
+    "rollback": ("v-ME", "deploy det.onnx --name v-ME --keep newest"), "alerts": "--webhook none",
     "camera add": "c-ME URL --model det --no-wait",
     "camera set": ("c-ME --fps 1 --no-wait", "camera add c-ME URL --model det --no-wait"),
     "camera test": ("c-ME", "camera set c-ME --webhook HOOK --no-wait"), "camera forget": "c-ME",
@@ -117,6 +118,8 @@ class Permissions(unittest.TestCase):
             site.issue(name, "worker")
         site.start("", {"show_pictures": "true"}, detector="det")
         site.hyps("deploy", "det.onnx", "--name", "idle")
+        for role in ROLES:
+            site.hyps("deploy", "det.onnx", "--name", f"v-{role}", "--no-test")
         (site.home / "in.jpg").write_bytes(jpeg())
         (site.home / "empty.yaml").write_text("models: {idle: {file: det.onnx}}\n")
         job = site.json("infer", "in.jpg", "--model", "det", "--keep-outputs")[0]["job"]
@@ -226,7 +229,7 @@ class Permissions(unittest.TestCase):
                              eventually(lambda: client.payloads(topic))[0])
 
     def try_queries(self):
-        commands = found_in(r'k\w+(?:Visits|Worker) = "(\w+)"',
+        commands = found_in(r'k\w+(?:Visits|Worker|Back) = "(\w+)"',
                             "common/cluster/protocol/client.hpp")
         for what in sorted(cases_in("what", "services/hub/api/queries.cpp") | commands):
             yield f"query {what}", [self.may_ask(role, what) for role in self.clients]

@@ -44,6 +44,7 @@ TEST(Rights, of_a_user_are_those_of_a_plain_client) {
                                                {"hyps/camera/door/events", "r", ""},
                                                {"hyps/query", "w", ""},
                                                {"hyps/status", "r", "r"},
+                                               {"hyps/incidents", "r", ""},
                                                {"hyps/c/me/reply", "r", "r"},
                                                {"answers/me/1", "r", "r"},
                                                {"hyps/c/nobody/reply", "r", ""},
