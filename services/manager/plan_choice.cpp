@@ -103,17 +103,9 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   const planning::Policy policy = planning::policy_for(plan, order.deployment);
   if (old_policy.network_decodes && !planning::may_network_decode(devices, order.deployment))
     return std::nullopt;
-  planning::Placement placement;
-  for (const protocol::Route& route : running.routes) {
-    const partition::Partition* part = now->find(route.partition);
-    const bool is_first = placement.worker_of.emplace(route.partition, route.worker).second;
-    if (!is_first && part != nullptr && part->replication.replicas > 1)
-      placement.copies[route.partition].push_back(route.worker);
-  }
   // A single image gains nothing from copies.
-  if (policy.has_copies && old_policy.has_copies)
-    placement =
-        planning::with_copies(*now, planning::without_reserves(*now, placement, devices), devices);
+  const planning::Placement placement =
+      kept_placement(*now, running.routes, devices, policy.has_copies && old_policy.has_copies);
   const auto by_objective = [&](const partition::Plan& any, const planning::Placement& placed) {
     return planning::forecast_of(any, placed, devices, {}).by(plan.objective);
   };
@@ -144,6 +136,20 @@ std::vector<planning::Device> devices_of(const cnn::Graph& graph, const BuildOrd
 }
 
 }  // namespace
+
+planning::Placement kept_placement(const partition::Plan& plan,
+                                   const std::vector<protocol::Route>& routes,
+                                   const std::vector<planning::Device>& devices, bool has_copies) {
+  planning::Placement placement;
+  for (const protocol::Route& route : routes) {
+    const partition::Partition* part = plan.find(route.partition);
+    const bool is_first = placement.worker_of.emplace(route.partition, route.worker).second;
+    if (!is_first && part != nullptr && part->replication.replicas > 1)
+      placement.copies[route.partition].push_back(route.worker);
+  }
+  if (!has_copies) return placement;
+  return planning::with_copies(plan, planning::without_reserves(plan, placement, devices), devices);
+}
 
 BuildFailure failure(const Error& error) {
   const bool passing = error.kind == ErrorKind::io || error.kind == ErrorKind::overloaded ||

@@ -6,7 +6,6 @@ import json
 import re
 import sys
 import time
-from statistics import mean
 
 import split
 from pi_cluster import BIN, PiCluster, output_of
@@ -59,7 +58,8 @@ def measure(options, baseline, network):
         predicted = float(re.search(r"predicted to be (\S+) times", text)[1])
         for device in range(WORKERS + 1, WORKERS + ADDED + 1):
             cluster.add_worker(device, MEMORY)
-        run.settle(90)  # The manager waits half a minute, and then plans.
+        run.settle(120)  # The manager waits, plans, and may replace the plan.
+        after = run.speedup()
         checked, unchecked = [], []
         for _ in range(options.rounds):
             run.restart_hub("--set", "background_check_ms=0")
@@ -67,7 +67,8 @@ def measure(options, baseline, network):
             run.restart_hub()
             checked.append(run.speedup())
             print("Checks of each worker:", run.checks(), time.ctime(), file=sys.stderr)
-    return before, mean(checked), mean(checked) / before, predicted, mean(checked) / mean(unchecked)
+    return (before, after, after / before, predicted,
+            f"{sum(checked) / sum(unchecked):.3f}" if checked else "–")
 
 
 def main():
@@ -83,8 +84,7 @@ def main():
     for network in options.networks:
         output_of(BIN / "hyps", "inspect", *split.NETWORKS[network])  # The devices cannot download.
         with split.one_device(options.profile, network) as baseline:
-            figures = measure(options, baseline, network)
-        split.print_row(network, *figures[:-1], f"{figures[-1]:.3f}")
+            split.print_row(network, *measure(options, baseline, network))
 
 
 if __name__ == "__main__":

@@ -298,8 +298,11 @@ Result<int> run(const Cli& cli, PlanOptions options) {
       plan.objective == partition::Objective::latency && options.cut.is_automatic();
   fmt::print("{}{}", schedule_text(slots),
              throughput_text(plan, planning::place_alone(plan, devices, under_load), devices));
-  if (present > 0 && present < devices.size())
-    fmt::print("\n{}", gain_text(model, options.cut, present));
+  if (present > 0 && present < devices.size()) {
+    HYPS_TRY(const std::string gain,
+             gain_text(*client, model, options.cut, present, deployed ? &*deployed : nullptr));
+    fmt::print("\n{}", gain);
+  }
   if (deployed && deployed->measured)
     fmt::print("\nThe present cluster:\n{}", measured_text(deployed->measured));
   return kOk;
