@@ -58,6 +58,7 @@ struct Publish {
 struct Running {  // what answers now, if it does
   std::string plan_json;
   std::vector<protocol::Route> routes;
+  bool has_more_devices = false;  // Workers have joined since the plan was made.
 };
 struct PrepareModel {  // answered by Prepared or PrepareFailed
   WorkNumber work = 0;

@@ -274,7 +274,7 @@ void ModelPlanner::prepare(Reason reason, WorkNumber work) {
   if (reason == Reason::stall) stall_.tried = describe(devices);
   if (replaces_plan(reason)) {
     order.wanted_plan_json.clear();
-    order.running = {model.plan_json, model.routes};
+    order.running = {model.plan_json, model.routes, devices.size() > planned_devices_};
     c_.log(Log::Level::info, "model.reconsidered",
            {{"model", name_.text}, {"reason", name_of(reason)}});
   } else {
@@ -289,6 +289,7 @@ void ModelPlanner::on(const Prepared& event) {
   const auto* work = std::get_if<Preparing>(&state_);
   if (work == nullptr || work->work != event.work) return;
   c_.log(Log::Level::info, "model.planned", {{"model", name_.text}});
+  if (work->reason != Reason::repair) planned_devices_ = work->devices.size();
   if (work->reason == Reason::deployment) changes_.note_first_plan(work->devices, c_.now);
   if (replaces_plan(work->reason)) changes_.note_evaluation(work->devices, c_.now);
   state_ = Offering{work->reason, work->source,

@@ -119,7 +119,8 @@ class ModelPlanner {
   Stall stall_;
   std::string objective_;  // The objective of the latest preparation.
   Milliseconds objective_expires_at_ = Milliseconds::max();
-  int refusals_ = 0;  // How often the current stream was refused a new plan.
+  int refusals_ = 0;                        // How often the current stream was refused a new plan.
+  std::size_t planned_devices_ = SIZE_MAX;  // How many the latest plan was made for, if known.
   DeviceChanges changes_;
 };
 

@@ -118,7 +118,9 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   if (policy.has_copies && policy.shape == Shape::uncut && old_policy.shape != Shape::uncut) {
     return std::nullopt;
   }
-  if (would_take < takes_now * planning::replacement_threshold(plan, devices)) return std::nullopt;
+  if (would_take <
+      takes_now * planning::replacement_threshold(plan, devices, running.has_more_devices))
+    return std::nullopt;
   return fmt::format("for {}, another plan is predicted to take {:.0f} % of this plan's time",
                      partition::to_string(plan.objective), 100 * would_take / takes_now);
 }

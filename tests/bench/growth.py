@@ -27,6 +27,17 @@ class Run:
             split.take(self.results, 4, 1)
         split.take(self.results, 0, 2 + 3 * (WORKERS + ADDED))
 
+    def evaluations(self):
+        return len(re.findall(r"model\.(?:kept|planned)", (self.cluster.home / "log").read_text()))
+
+    def await_evaluation(self):
+        """Returns once the manager has kept the plan, or its new one serves."""
+        split.take(self.results, 20, 1)  # An earlier evaluation may be under way.
+        count = self.evaluations()
+        while self.evaluations() == count or "replaces" in self.cluster.hyps(
+                "get", "models", "-o", "json"):
+            split.take(self.results, 4, 1)
+
     def speedup(self):
         """Over one device in the same seconds, because the host's speed drifts."""
         times = split.take(self.results, self.seconds, 6)
@@ -51,6 +62,8 @@ def measure(options, baseline, network):
         cluster.deploy(*split.NETWORKS[network])
         run = Run(cluster, baseline, options.seconds)
         run.settle(4)
+        run.await_evaluation()  # The manager corrects the stream's first plan.
+        run.settle(10)
         before = run.speedup()
         cluster.move_services("hub")
         text = cluster.hyps("plan", "net", "--cluster", "--workers", WORKERS + ADDED)
@@ -58,7 +71,11 @@ def measure(options, baseline, network):
         predicted = float(re.search(r"predicted to be (\S+) times", text)[1])
         for device in range(WORKERS + 1, WORKERS + ADDED + 1):
             cluster.add_worker(device, MEMORY)
-        run.settle(120)  # The manager waits, plans, and may replace the plan.
+        joined = time.monotonic()
+        run.await_evaluation()
+        run.settle(10)
+        print(f"The cluster settled after {time.monotonic() - joined:.0f} s", *re.findall(
+            r"model\.(?:kept|planned).*", (cluster.home / "log").read_text()), file=sys.stderr)
         after = run.speedup()
         checked, unchecked = [], []
         for _ in range(options.rounds):

@@ -123,7 +123,10 @@ void take_corrections(const cnn::Graph& graph, std::vector<Device>& devices) {
   }
 }
 
-double replacement_threshold(const partition::Plan& plan, const std::vector<Device>& devices) {
+double replacement_threshold(const partition::Plan& plan, const std::vector<Device>& devices,
+                             bool has_more_devices) {
+  if (has_more_devices && plan.objective == partition::Objective::throughput)
+    return tuning::kWorthReplacingForMoreDevices;
   if (devices.empty() || devices.front().corrections.empty()) return tuning::kWorthReplacing;
   return partition::is_fusable(plan) ? tuning::kWorthReplacingByUncut
                                      : tuning::kWorthReplacingByCut;

@@ -30,6 +30,7 @@ void take_corrections(const cnn::Graph& graph, std::vector<Device>& devices);
 
 // A new plan replaces the running one if it is predicted to take less than this fraction of its
 // time.
-double replacement_threshold(const partition::Plan& plan, const std::vector<Device>& devices);
+double replacement_threshold(const partition::Plan& plan, const std::vector<Device>& devices,
+                             bool has_more_devices = false);
 
 }  // namespace hyps::planning

@@ -86,6 +86,8 @@ inline constexpr double kWorthFusing = 1.1;
 inline constexpr double kWorthSmallerCheckpoints = 1.1;
 // A new plan costs an upload and its loading, and predictions are imprecise.
 inline constexpr double kWorthReplacing = 0.8;
+// Workers are added to make a stream faster, and copies of the old stages rarely balance.
+inline constexpr double kWorthReplacingForMoreDevices = 0.95;
 // Less suffices once jobs have corrected the predictions.
 inline constexpr double kWorthReplacingByUncut = 0.95;
 // This is kWorthReplacingByUncut times kWorthCutting.

@@ -32,7 +32,7 @@ Result<std::optional<StreamPlan>> stream_plan_of(Client& client, const reply::Mo
 
 // The seconds between two results, or 0 if the devices cannot run the model.
 double interval_s(const Model& model, const CutOptions& cut,
-                  const std::optional<StreamPlan>& running) {
+                  const std::optional<StreamPlan>& running, bool has_more_devices) {
   auto plan = plan_with(model, cut);
   if (!plan) return 0;
   planning::finish(model.graph, *plan, cut.devices);
@@ -46,7 +46,8 @@ double interval_s(const Model& model, const CutOptions& cut,
   const planning::Placement copied =
       manager::kept_placement(running->plan, running->routes, cut.devices, /*has_copies=*/true);
   const double kept = planning::forecast_stream(running->plan, copied, cut.devices).interval_s;
-  return replanned < kept * planning::replacement_threshold(*plan, cut.devices) ? replanned : kept;
+  const double threshold = planning::replacement_threshold(*plan, cut.devices, has_more_devices);
+  return replanned < kept * threshold ? replanned : kept;
 }
 
 }  // namespace
@@ -56,9 +57,9 @@ Result<std::string> gain_text(Client& client, const Model& model, CutOptions cut
   HYPS_TRY(const auto running, stream_plan_of(client, deployed));
   const std::size_t total = cut.devices.size();
   if (cut.objective.empty()) cut.objective = "throughput";
-  const double then = interval_s(model, cut, running);
+  const double then = interval_s(model, cut, running, /*has_more_devices=*/true);
   cut.devices.resize(present);
-  const double now = interval_s(model, cut, running);
+  const double now = interval_s(model, cut, running, /*has_more_devices=*/false);
   if (!(now > 0 && then > 0)) return std::string();
   return fmt::format(
       "With {} workers instead of {}, a stream is predicted to be {:.2f} times as fast.\n", total,
