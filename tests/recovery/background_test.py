@@ -21,8 +21,12 @@ def start_with_voter(site, workers, memory="64M", **hub):
     return site
 
 
+def workers_of(site):
+    return site.json("get", "workers")["workers"]
+
+
 def checks_of(site):
-    return {one["id"]: one["reputation"]["checks"] for one in site.json("get", "workers")["workers"]}
+    return {one["id"]: one["reputation"]["checks"] for one in workers_of(site)}
 
 
 class Faults(unittest.TestCase):
@@ -98,14 +102,15 @@ class MixedProcessors(unittest.TestCase):
             site.service("worker", name, ("env", choice), zone="safe", memory="200M", threads=1,
                          cache_dir=name)
         eventually(lambda: status(site)["workers_online"] == 3)
-        self.assertEqual(len({one["arithmetic"] for one in self.workers(site)}), 3)
+        self.assertEqual(len({one["arithmetic"] for one in workers_of(site)}), 3)
         drawings = [path.read_bytes() for path in sorted(STAR.parent.glob("*.jpg"))]
         street = [(site.home / "street.jpg").read_bytes()]
-        cases = [("sliced", [SHAPES, "--memory", "4M"], drawings, 80_000),
-                 ("crops", [TRAFFIC, "--windows", "2x1", "--then", "sliced:vehicle"], street, 10_000)]
+        cases = [("sliced", [SHAPES, "--memory", "4M"], drawings, 90_000),
+                 ("crops", [TRAFFIC, "--windows", "2x1", "--then", "sliced:vehicle"], street,
+                  10_000)]
         if IS_LONG and ASSETS:
             photos = [path.read_bytes() for path in sorted(Path(ASSETS).glob("coco/*.jpg"))]
-            cases += [(Path(file).stem.replace(".", "-"), [Path(ASSETS, file), *options], photos, 4000)
+            cases += [(Path(file).stem[:5], [Path(ASSETS, file), *options], photos, 500)
                       for file, *options in (["detectors/yolox_nano.onnx"],
                                              ["models/squeezenet1.1.onnx", "--memory", "12M"],
                                              ["vision/deimv2_hgnetv2_atto_coco.onnx"])]
@@ -122,8 +127,5 @@ class MixedProcessors(unittest.TestCase):
             self.assertEqual((status(site).get("quarantines"), status(site)["problem"]), (None, ""))
         print(site.log("hub").count("check.undecided"), "checks were undecided")
 
-    def workers(self, site):
-        return site.json("get", "workers")["workers"]
-
     def tasks(self, site):
-        return sum(one["done"] for one in self.workers(site))
+        return sum(one["done"] for one in workers_of(site))

@@ -3,8 +3,6 @@
 #include <set>
 #include <string>
 
-#include "services/hub/models/versions.hpp"
-
 namespace hyps::hub {
 namespace {
 
@@ -28,8 +26,9 @@ void name_networks(const State& s, protocol::Assign& assign) {
       if (model.files.empty()) continue;  // This revision has failed.
       const Digest network = network_of(model.files);
       networks.insert(network);
-      if (const auto* previous = previous_version(model))
-        networks.insert(network_of(previous->files));
+      for (const protocol::EarlierVersion& version : model.earlier) {
+        if (!version.files.empty()) networks.insert(network_of(version.files));
+      }
       for (protocol::AssignedPartition& partition : assign.partitions) {
         if (partition.plan == model.plan) partition.network = network;
       }
