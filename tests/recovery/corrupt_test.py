@@ -26,6 +26,8 @@ class Corruption(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         site = cls.site = cls.enterClassContext(Installation())
+        # A background check could quarantine the worker whose damage a test wants to see.
+        site.environment["HYPS_BACKGROUND_CHECK_MS"] = "0"
         up = site.spawn("up", BIN / "hyps", "up", "--workers", "4", "--dir", "cluster",
                         "--port", str(site.port))
         site.callback(up.wait)
