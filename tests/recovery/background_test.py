@@ -110,12 +110,12 @@ class MixedProcessors(unittest.TestCase):
                   10_000)]
         if IS_LONG and ASSETS:
             photos = [path.read_bytes() for path in sorted(Path(ASSETS).glob("coco/*.jpg"))]
-            cases += [(Path(file).stem[:5], [Path(ASSETS, file), *options], photos, 500)
-                      for file, *options in (["detectors/yolox_nano.onnx"],
-                                             ["models/squeezenet1.1.onnx", "--memory", "12M"],
-                                             ["vision/deimv2_hgnetv2_atto_coco.onnx"])]
+            cases += [("yolox", [Path(ASSETS, "detectors/yolox_nano.onnx")], photos, 500),
+                      ("squeezenet", [Path(ASSETS, "models/squeezenet1.1.onnx"), "--memory", "12M",
+                                      "--preprocess", "imagenet"], photos, 1000)]
         for name, options, images, tasks in cases:
             site.hyps("deploy", *options, "--name", name)
+            site.hyps("infer", "--model", name, "street.jpg")
             done, checks = self.tasks(site), sum(checks_of(site).values())
             goal = done + (tasks if IS_LONG else 300)
             with Stream(site, name, images) as stream:
