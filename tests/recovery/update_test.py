@@ -123,17 +123,22 @@ class Update(unittest.TestCase):
         files = [*cache.glob("files/*"), *cache.glob("packed/*")]
         return {file.name: file.stat().st_ino for file in files if file.stat().st_size > 1 << 20}
 
-    def test_workers_keep_only_the_weights_of_deployed_models(self):
+    def test_workers_keep_only_the_weights_of_the_serving_and_the_previous_version(self):
         site = self.site
         self.deploy(self.network("net.onnx", 1), "--pin", "layer0=w1,layer1=w1")
         old = self.cached("w1")
         self.deploy(self.network("net.onnx", 2))
+        self.assertLess(old.items(), self.cached("w1").items())
+        previous = self.cached("w1").keys() - old.keys()
+        self.deploy(self.network("net.onnx", 3))
         eventually(lambda: not old.keys() & self.cached("w1").keys())
+        self.assertLess(previous, self.cached("w1").keys())
+
+        self.deploy("net.onnx", "--pin", "layer0=w2,layer1=w2")  # A later plan may return to w1.
+        eventually(lambda: not previous & self.cached("w1").keys())
         kept = self.cached("w1")
         self.assertEqual(len(kept), len(old))
         self.assertTrue(kept)
-
-        self.deploy("net.onnx", "--pin", "layer0=w2,layer1=w2")  # A later plan may return to w1.
         site.kill("w1")
         assignments = site.log("w1").count("assigned")
         site.restart("w1")
