@@ -10,12 +10,16 @@ from installation import Installation, eventually, jpeg
 from PIL import Image
 from sources import serve
 
+ALERTS = "incident", "resolved"
+
 
 class Service(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         refuses = "s3cret" in self.path and body.startswith(b"\xff")
-        if not refuses:
+        if json.loads(self.headers.get("Hyps-Event", "{}")).get("event") in ALERTS:
+            self.server.alerts.put((self.path, body))
+        elif not refuses:
             self.server.posts.put((self.path, self.headers, body))
         self.send_response(400 if refuses else 200)
         self.end_headers()
@@ -27,7 +31,7 @@ class Service(http.server.BaseHTTPRequestHandler):
 
 def start_service(site):
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)
-    server.posts = queue.Queue()
+    server.posts, server.alerts = queue.Queue(), queue.Queue()
     serve(site, server)
     return server
 
@@ -75,6 +79,13 @@ class Notifications(unittest.TestCase):
         self.assertIn("2 visits", site.hyps("camera", "forget", "quiet"))
         site.restart("hub")
         self.assertEqual([one for one in self.events() if one["event"] == "enter"], [second])
+
+    def test_a_cameras_webhook_hears_of_a_dead_worker(self):
+        self.add("shed", "/shed")
+        self.assertIn("the webhook of the camera shed", self.site.hyps("alerts"))
+        self.site.kill("w2")
+        path, body = self.server.alerts.get(timeout=60)
+        self.assertEqual((path, body[:10]), ("/shed", b"w2 crashed"))
 
     def test_the_sentence_follows_a_refused_picture(self):
         self.add("shed", "/s3cret", "--only", "person", "--webhook-picture", "full")

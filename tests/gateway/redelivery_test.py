@@ -26,6 +26,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
 class Redelivery(unittest.TestCase):
     def setUp(self):
         self.site = self.enterContext(Installation()).start(hub={"store_event_pictures": "true"})
+        self.site.hyps("alerts", "--webhook", "none")  # The tests kill services.
         self.server = serve(self.site, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
         self.server.status, self.server.posts = 503, queue.Queue()
         self.url = f"http://127.0.0.1:{self.server.server_port}/"

@@ -48,6 +48,8 @@ class Home {
 
  private:
   void take(const bus::Message& message) {
+    // The cluster's own device has other tests.
+    if (message.topic.contains(digest_of(std::string_view("@cluster")).hex())) return;
     const std::lock_guard lock(mutex_);
     told_.erase(message.topic);
     if (message.payload.size() > 0) told_[message.topic] = message.payload.text();
