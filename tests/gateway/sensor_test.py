@@ -23,7 +23,7 @@ class Sensors(unittest.TestCase):
 
     def devices(self):
         return [json.loads(text) for topic, text in list(self.home.latest.items())
-                if topic.endswith("/config") and text]
+                if topic.endswith("/config") and text and b'"model":"cluster"' not in text]
 
     def person(self):
         latest = self.home.latest
@@ -115,7 +115,7 @@ class Sensors(unittest.TestCase):
         self.becomes("unavailable")
 
         configs = self.site.subscribe("homeassistant/device/+/config", self.home.port)
-        self.assertIn("unicorn", str(configs.next()))
+        eventually(lambda: "unicorn" in str(configs.next()))
         self.site.kill("hub")
         self.site.spawn("hub", *self.site.processes["hub"].args,
                         "--set", "home_assistant_labels=pERSON")

@@ -125,4 +125,4 @@ class Status(unittest.TestCase):
             if topic:
                 home.latest.clear()
                 home.client.publish(topic, "online")
-            eventually(lambda: names() == {"det bell", "door"})
+            eventually(lambda: names() == {"det bell", "door", "hyps"})
