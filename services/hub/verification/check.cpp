@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::uint32_t kCheckQuorum = 2;
 constexpr std::size_t kMaxCheckVotes = 3;
-// Checks run unasked on every network and image, so they leave far more room for rounding than the
-// votes of replicas do.
+// Checks are on by default for every network, so their tolerance is this many times that of the
+// votes of replicas.
 constexpr std::uint32_t kCheckSlack = 10;
 
 const Blob& result_of(const Check::Vote& vote) { return vote.data.begin()->second; }
