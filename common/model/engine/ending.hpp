@@ -27,7 +27,7 @@ HYPS_INLINE void finish(VectorOf<lanes> (&results)[count], const Ending& ending)
 #pragma GCC unroll 4
     for (int i = 0; i < count; ++i) {
       const V scaled = ending.slope * results[i];
-      results[i] = results[i] < V{} ? scaled : results[i];
+      results[i] = if_less(results[i], V{}, scaled, results[i]);
     }
   }
   const V least = splat<V>(ending.least);
@@ -35,8 +35,8 @@ HYPS_INLINE void finish(VectorOf<lanes> (&results)[count], const Ending& ending)
 #pragma GCC unroll 4
   for (int i = 0; i < count; ++i) {
     V result = results[i];
-    result = result < least ? least : result;
-    results[i] = result > most ? most : result;
+    result = if_less(result, least, least, result);
+    results[i] = if_less(most, result, most, result);
   }
 }
 

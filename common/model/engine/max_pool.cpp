@@ -19,7 +19,7 @@ HYPS_INLINE void take_rows(const float* x, std::int64_t next, std::int64_t float
 #pragma GCC unroll 3
     for (int row = 1; row < rows; ++row) {
       const VectorOf<lanes> value = load<lanes>(x + row * next + i);
-      most = value > most ? value : most;
+      most = if_less(most, value, value, most);
     }
     store<lanes>(largest + i, most);
   }
@@ -36,7 +36,7 @@ HYPS_INLINE void take_column(const float* x, std::int64_t rows, std::int64_t nex
     for (std::int64_t i = 0; i < floats; i += lanes) {
       const VectorOf<lanes> value = load<lanes>(from + i);
       const VectorOf<lanes> most = load<lanes>(largest + i);
-      store<lanes>(largest + i, value > most ? value : most);
+      store<lanes>(largest + i, if_less(most, value, value, most));
     }
   }
 }
@@ -66,7 +66,7 @@ HYPS_INLINE void compute_part(const MaxPool& pool, const float* x, std::int64_t 
       VectorOf<lanes> most = load<lanes>(from);
       for (std::int64_t i = 1; i < columns.kernel; ++i) {
         const VectorOf<lanes> value = load<lanes>(from + i * block);
-        most = value > most ? value : most;
+        most = if_less(most, value, value, most);
       }
       store<lanes>(y + (first + pixel) * block + channel, most);
     }

@@ -17,7 +17,7 @@ HYPS_INLINE V at_least(V x, float bound) {
   if constexpr (sizeof(V) == sizeof(float32x4_t)) return vmaxq_f32(x, vdupq_n_f32(bound));
 #endif
   const V limit = splat<V>(bound);
-  return limit > x ? limit : x;
+  return if_less(x, limit, limit, x);
 }
 
 template <typename V>
@@ -26,7 +26,7 @@ HYPS_INLINE V at_most(V x, float bound) {
   if constexpr (sizeof(V) == sizeof(float32x4_t)) return vminq_f32(x, vdupq_n_f32(bound));
 #endif
   const V limit = splat<V>(bound);
-  return limit < x ? limit : x;
+  return if_less(limit, x, limit, x);
 }
 
 template <typename V>
@@ -86,7 +86,7 @@ HYPS_INLINE V hyperbolic_tangent(V x) {
   const V series =
       x * (1.0F + s * (-1.0F / 3 + s * (2.0F / 15 + s * (-17.0F / 315 + s * (62.0F / 2835)))));
   const V closed = 1.0F - 2.0F / (1.0F + exponential(2.0F * x));
-  return s < 0.09F ? series : closed;
+  return if_less(s, splat<V>(0.09F), series, closed);
 }
 
 // x times the normal distribution function. The absolute error of erfc is below 2e-7 (Abramowitz
@@ -98,7 +98,7 @@ HYPS_INLINE V gelu(V x) {
   const V series = 0.254829592F + t * (-0.284496736F +
                                        t * (1.421413741F + t * (-1.453152027F + t * 1.061405429F)));
   const V tail = (0.5F * t) * series * exponential(-z * z);
-  return x * (x > 0.0F ? 1.0F - tail : tail);
+  return x * if_less(V{}, x, 1.0F - tail, tail);
 }
 
 template <typename V>

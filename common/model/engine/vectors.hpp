@@ -6,6 +6,7 @@
 #define HYPS_INLINE [[gnu::always_inline]] inline
 #if defined(__x86_64__)
 #define HYPS_AVX2 [[gnu::target("avx2,fma")]]
+#define HYPS_AVX512 [[gnu::target("avx512f,avx512bw,avx512dq,avx512vl,fma")]]
 #else
 #define HYPS_AVX2
 #endif
@@ -46,14 +47,35 @@ HYPS_INLINE V splat(float value) {
 #endif
 }
 
+#if defined(__x86_64__)
+// g++ 16 compares 16 floats one by one unless the comparison stands in a function for AVX-512.
+HYPS_AVX512 inline void keep_if_less(const VectorOf<16>& a, const VectorOf<16>& b,
+                                     VectorOf<16>& kept, const VectorOf<16>& other) {
+  kept = a < b ? kept : other;
+}
+#endif
+
+// a < b ? x : y in each lane. Use it for every comparison of vectors of floats.
+template <typename V>
+HYPS_INLINE V if_less(V a, V b, V x, V y) {
+#if defined(__x86_64__)
+  if constexpr (sizeof(V) == sizeof(VectorOf<16>)) {
+    keep_if_less(a, b, x, y);
+    return x;
+  } else
+#endif
+  {
+    return a < b ? x : y;
+  }
+}
+
 // Floats in the widest vectors of this processor: 16, 8 or 4. As oneDNN uses them, which
 // DNNL_MAX_CPU_ISA may keep from using all.
 int widest_vector();
 
 #if defined(__x86_64__)
 template <typename Body>
-[[gnu::target("avx512f,avx512dq,avx512vl,fma"), gnu::flatten]] void run_with_avx512(
-    const Body& body) {
+HYPS_AVX512 [[gnu::flatten]] void run_with_avx512(const Body& body) {
   body.template operator()<16>();
 }
 template <typename Body>

@@ -45,7 +45,7 @@ LoopKernel loop_of(const cnn::UnaryKernel& kernel) {
     case Function::relu:
       return mapping(kMoveCost, [](auto x) { return at_least(x, 0); });
     case Function::leaky_relu:
-      return mapping(kMoveCost, [=](auto x) { return x < 0.0F ? alpha * x : x; });
+      return mapping(kMoveCost, [=](auto x) { return if_less(x, decltype(x){}, alpha * x, x); });
     case Function::clip:
       return mapping(kMoveCost, [=](auto x) { return at_most(at_least(x, alpha), beta); });
     case Function::hard_sigmoid:
@@ -91,11 +91,21 @@ LoopKernel loop_of(cnn::BinaryKernel::Function function) {
     case Function::divide:
       return combining(std::divides());
     case Function::maximum:
-      return combining([](auto a, auto b) { return a > b ? a : b; });
+      return combining([](auto a, auto b) { return if_less(b, a, a, b); });
     case Function::minimum:
-      return combining([](auto a, auto b) { return a < b ? a : b; });
+      return combining([](auto a, auto b) { return if_less(a, b, a, b); });
   }
   return {};
+}
+
+// As Quantiser::level_of, but with the steps from the zero point in the low bits of a float.
+template <typename V>
+HYPS_INLINE V rounded_steps(const cnn::Quantiser& quantiser, V x) {
+  const V low = splat<V>(quantiser.saturate(-INFINITY));
+  const V high = splat<V>(quantiser.saturate(INFINITY));
+  V steps = x / quantiser.scale;
+  steps = if_less(low, steps, steps, low);
+  return if_less(steps, high, steps, high) + cnn::Quantiser::kRound;
 }
 
 LoopKernel loop_of(const cnn::QuantiseKernel& kernel) {
@@ -103,15 +113,14 @@ LoopKernel loop_of(const cnn::QuantiseKernel& kernel) {
   const Quantiser input = kernel.input;
   if (kernel.values == input.values()) {
     return mapping(kMoveCost, [input](auto x) {
-      return ((input.saturate(x / input.scale) + Quantiser::kRound) - Quantiser::kRound) *
-             input.scale;
+      return (rounded_steps(input, x) - Quantiser::kRound) * input.scale;
     });
   }
   const auto table = std::make_shared<const std::vector<float>>(kernel.values);
   return mapping(kExponentialCost, [input, table](auto x) {
     using Bits = decltype(x < x);
     const Bits index =
-        reinterpret_cast<Bits>(input.saturate(x / input.scale) + Quantiser::kRound) -
+        reinterpret_cast<Bits>(rounded_steps(input, x)) -
         (std::bit_cast<int>(Quantiser::kRound) - input.zero_point + Quantiser::kLowest);
     const float* values = table->data();
     for (std::size_t i = 0; i < sizeof(x) / sizeof(float); ++i) x[i] = values[index[i]];
@@ -188,7 +197,7 @@ bool emit_native(Builder& builder, const Group& group, const cnn::BinaryKernel& 
 bool emit_native(Builder& builder, const Group& group, const cnn::PReluKernel& /*kernel*/) {
   if (!builder.is_floats(group.outputs().front())) return false;
   add_folded(builder, group,
-             combining([](auto x, auto slope) { return x < 0.0F ? slope * x : x; }));
+             combining([](auto x, auto slope) { return if_less(x, decltype(x){}, slope * x, x); }));
   return true;
 }
 

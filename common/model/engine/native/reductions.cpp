@@ -15,7 +15,7 @@ namespace {
 using Pointers = std::array<float*, kMaxOperands>;
 
 // It ignores NaN in `x`, as the reference does.
-constexpr auto kLarger = [](auto so_far, auto x) { return x > so_far ? x : so_far; };
+constexpr auto kLarger = [](auto so_far, auto x) { return if_less(so_far, x, x, so_far); };
 
 // Combines term(0) to term(count - 1) in groups, which keeps the rounding error of long sums small.
 template <typename V, typename Combine, typename Term>
@@ -66,7 +66,7 @@ template <typename V>
 HYPS_INLINE V softmax_term(V difference) {
   constexpr float kNegligible = -60;
   const V power = exponential(difference);
-  return difference < kNegligible ? V{} : power;
+  return if_less(difference, splat<V>(kNegligible), V{}, power);
 }
 
 LoopKernel softmax_loop(std::int64_t length, std::int64_t step) {
