@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/model/cnn/affine.hpp"
+#include "common/model/cnn/fp16.hpp"
 #include "common/model/cnn/operator.hpp"
 #include "common/model/cnn/weight_scales.hpp"
 
@@ -21,14 +23,15 @@ std::map<std::string, int> count_readers(const Graph& graph) {
 
 class Absorber {
  public:
-  explicit Absorber(Graph& graph) : graph_(graph), readers_(count_readers(graph)) {}
+  Absorber(Graph& graph, bool takes_arithmetic)
+      : graph_(graph), takes_arithmetic_(takes_arithmetic), readers_(count_readers(graph)) {}
 
   void run() {
     for (Node& node : std::exchange(graph_.nodes, {})) {
       const Kernel kernel = acting_operator(graph_, node)->kernel(context_of(graph_, node));
-      const auto* norm = std::get_if<AffineKernel>(&kernel);
-      const auto host = norm == nullptr ? hosts_.end() : hosts_.find(node.inputs[0]);
-      if (host != hosts_.end()) {
+      const auto host = host_of(node);
+      if (const auto norm =
+              host == hosts_.end() ? std::nullopt : affine_of(node, kernel, host->second)) {
         Node& convolution = graph_.nodes[host->second];
         scale_weights(convolution, *norm);
         scale_bias(convolution, *norm);
@@ -37,23 +40,51 @@ class Absorber {
         continue;
       }
       graph_.nodes.push_back(std::move(node));
-      if (std::holds_alternative<ConvKernel>(kernel)) note_host(graph_.nodes.size() - 1);
+      if (std::holds_alternative<ConvKernel>(kernel) ||
+          std::holds_alternative<DynamicKernel>(kernel))
+        note_host(graph_.nodes.size() - 1);
     }
   }
 
  private:
+  using Hosts = std::map<std::string, std::size_t>;
+
+  [[nodiscard]] Hosts::const_iterator host_of(const Node& node) const {
+    if (node.inputs.empty()) return hosts_.end();
+    return hosts_.find(graph_.is_weight(node.inputs[0]) ? node.inputs.back() : node.inputs[0]);
+  }
+
+  // What the node does to each output channel of its host.
+  [[nodiscard]] std::optional<AffineKernel> affine_of(const Node& node, const Kernel& kernel,
+                                                      std::size_t host) const {
+    const Node& layer = graph_.nodes[host];
+    const std::size_t axis =
+        layer.op == "DynamicMatMul" ? graph_.value(layer.outputs[0]).shape.size() - 1 : 1;
+    const auto* binary = std::get_if<BinaryKernel>(&kernel);
+    if (binary != nullptr && takes_arithmetic_)
+      return as_affine(graph_, binary->function, node.inputs, axis);
+    const auto* norm = std::get_if<AffineKernel>(&kernel);
+    return norm != nullptr && axis == 1 ? std::optional(*norm) : std::nullopt;
+  }
+
+  // A dynamic layer has its scales after its bias.
+  static const std::string& scaled_input(const Node& layer) {
+    return layer.inputs[layer.op == "Conv" ? 1 : 3];
+  }
+
   void note_host(std::size_t index) {
     const Node& node = graph_.nodes[index];
     const bool has_bias = node.inputs.size() > 2 && !node.inputs[2].empty();
     const bool constant =
         graph_.is_weight(node.inputs[1]) && (!has_bias || graph_.is_weight(node.inputs[2]));
-    const bool alone = readers_[node.outputs[0]] == 1 && readers_[node.inputs[1]] == 1;
+    const bool alone = readers_[node.outputs[0]] == 1 && readers_[scaled_input(node)] == 1;
     const bool quantised = find_scales(graph_, node.inputs[1]) != nullptr;
     if (constant && alone && !quantised) hosts_[node.outputs[0]] = index;
   }
 
   void scale_weights(const Node& convolution, const AffineKernel& norm) {
-    Tensor& weights = graph_.weights.at(convolution.inputs[1]);
+    Tensor& weights = graph_.weights.at(scaled_input(convolution));
+    weights = to_fp32(weights);
     const auto all = weights.f32();
     std::vector<float> scaled(all.begin(), all.end());
     const std::size_t row = scaled.size() / norm.scale.size();
@@ -63,7 +94,7 @@ class Absorber {
 
   void scale_bias(Node& convolution, const AffineKernel& norm) {
     std::vector<float> bias = norm.shift;
-    convolution.inputs.resize(3);
+    if (convolution.inputs.size() < 3) convolution.inputs.resize(3);
     std::string& name = convolution.inputs[2];
     if (!name.empty()) {
       const auto own = graph_.weights.at(name).f32();
@@ -83,13 +114,16 @@ class Absorber {
   }
 
   Graph& graph_;
+  const bool takes_arithmetic_;
   std::map<std::string, int> readers_;
-  std::map<std::string, std::size_t> hosts_;  // by what they give: convolutions that may take more
+  Hosts hosts_;  // by what they give: convolutions that may take more
   int names_ = 0;
 };
 
 }  // namespace
 
-void absorb_norms(Graph& graph) { Absorber(graph).run(); }
+void absorb_norms(Graph& graph) { Absorber(graph, /*takes_arithmetic=*/false).run(); }
+
+void absorb_constants(Graph& graph) { Absorber(graph, /*takes_arithmetic=*/true).run(); }
 
 }  // namespace hyps::cnn

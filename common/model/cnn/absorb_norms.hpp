@@ -9,5 +9,7 @@ namespace hyps::cnn {
 // normalisation that follows, whose result it gives then. The normalisation's constants stay until
 // fold_constants. REQUIRES: infer_shapes succeeded.
 void absorb_norms(Graph& graph);
+// The same, and also for arithmetic with a constant for each channel.
+void absorb_constants(Graph& graph);
 
 }  // namespace hyps::cnn

@@ -193,7 +193,8 @@ class Adapter {
   }
 
   static bool has_window(const Node& node) {
-    static const std::set<std::string> kOperators{"AveragePool", "Conv", "IntegerConv", "MaxPool"};
+    static const std::set<std::string> kOperators{"AveragePool", "Conv", "DynamicConv",
+                                                  "IntegerConv", "MaxPool"};
     return kOperators.contains(node.op);
   }
 

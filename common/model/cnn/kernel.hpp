@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -184,13 +185,20 @@ struct IntegerConvKernel {
   Quantiser output;
 };
 
+// inputs: x, int8 w [M,...], bias [M], scales [M]. Each row of x is rounded by a RowQuantiser of
+// its own, and multiplied by the weights times their scales. A row is a window of the convolution
+// if there is one, which has one group, and otherwise the last axis of x.
+struct DynamicKernel {
+  std::optional<ConvKernel> conv;
+};
+
 // No faster form than the reference: the engine calls Operator::reference on plain tensors.
 struct ReferenceKernel {};
 
-using Kernel =
-    std::variant<ConvKernel, DeconvKernel, PoolKernel, MatMulKernel, UnaryKernel, BinaryKernel,
-                 PReluKernel, AffineKernel, SoftmaxKernel, LrnKernel, ConcatKernel, ViewKernel,
-                 StridedKernel, PadKernel, ResizeKernel, ReduceKernel, LayerNormKernel,
-                 QuantiseKernel, IntegerConvKernel, ExpectationKernel, ReferenceKernel>;
+using Kernel = std::variant<ConvKernel, DeconvKernel, PoolKernel, MatMulKernel, UnaryKernel,
+                            BinaryKernel, PReluKernel, AffineKernel, SoftmaxKernel, LrnKernel,
+                            ConcatKernel, ViewKernel, StridedKernel, PadKernel, ResizeKernel,
+                            ReduceKernel, LayerNormKernel, QuantiseKernel, IntegerConvKernel,
+                            DynamicKernel, ExpectationKernel, ReferenceKernel>;
 
 }  // namespace hyps::cnn

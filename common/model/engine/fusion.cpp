@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "common/model/cnn/affine.hpp"
 #include "common/model/engine/patterns.hpp"
 
 namespace hyps::engine {
@@ -19,26 +20,6 @@ struct Uses {
 };
 
 using Arithmetic = cnn::BinaryKernel::Function;
-
-// Whether the constant has one value for all of a feature map, or one for each channel.
-bool is_per_channel(const cnn::Tensor& constant, const cnn::Shape& map) {
-  const cnn::Shape& shape = constant.shape;
-  if (constant.type != cnn::DType::f32 || shape.size() > map.size()) return false;
-  const std::int64_t count = cnn::element_count(shape);
-  return count == 1 || (count == map[1] && shape.size() + 1 >= map.size() &&
-                        shape[shape.size() + 1 - map.size()] == count);
-}
-
-// The scale and shift of `x function number`, or else of `number function x`.
-std::optional<std::pair<float, float>> as_affine(Arithmetic function, float number,
-                                                 bool is_x_first) {
-  if (function == Arithmetic::add) return {{1.0F, number}};
-  if (function == Arithmetic::multiply) return {{number, 0.0F}};
-  if (function == Arithmetic::subtract)
-    return is_x_first ? std::pair(1.0F, -number) : std::pair(-1.0F, number);
-  if (function == Arithmetic::divide && is_x_first) return {{1 / number, 0.0F}};
-  return std::nullopt;
-}
 
 class Fuser {
  public:
@@ -103,6 +84,9 @@ class Fuser {
   [[nodiscard]] bool is_product(const Group& group) const {
     return std::holds_alternative<cnn::MatMulKernel>(group.head.kernel) && constant_weights(group);
   }
+  [[nodiscard]] static bool is_dynamic(const Group& group) {
+    return std::holds_alternative<cnn::DynamicKernel>(group.head.kernel);
+  }
   [[nodiscard]] static bool is_norm(const Group& group) {
     return std::holds_alternative<cnn::AffineKernel>(group.head.kernel);
   }
@@ -117,22 +101,11 @@ class Fuser {
   // Exporters write a frozen batch norm or a bias as arithmetic with constants.
   bool absorb_constant(std::size_t i, Arithmetic function) {
     const auto inputs = groups_[i].head.inputs;
-    const bool is_x_first = graph_.is_weight(inputs[1]);
-    const std::string& x = inputs[is_x_first ? 0 : 1];
-    const auto constant = graph_.weights.find(inputs[is_x_first ? 1 : 0]);
+    const std::string& x = inputs[graph_.is_weight(inputs[1]) ? 0 : 1];
     const Group* host = host_of(x);
-    if (constant == graph_.weights.end() || host == nullptr || !is_conv(*host)) return false;
-    const cnn::Shape& shape = graph_.value(x).shape;
-    if (!is_per_channel(constant->second, shape)) return false;
-    const auto numbers = constant->second.f32();
-    cnn::AffineKernel affine;
-    for (std::size_t c = 0; c < static_cast<std::size_t>(shape[1]); ++c) {
-      const auto line = as_affine(function, numbers[c % numbers.size()], is_x_first);
-      if (!line) return false;
-      affine.scale.push_back(line->first);
-      affine.shift.push_back(line->second);
-    }
-    return absorb_affine(i, x, affine);
+    if (host == nullptr || !is_conv(*host)) return false;
+    const auto affine = cnn::as_affine(graph_, function, inputs, 1);
+    return affine && absorb_affine(i, x, *affine);
   }
 
   bool absorb_affine(std::size_t i, const std::string& value, const cnn::AffineKernel& affine) {
@@ -153,7 +126,7 @@ class Fuser {
     Group* host = host_of(groups_[i].head.inputs[0]);
     if (host == nullptr || unary.function == cnn::UnaryKernel::Function::hard_sigmoid) return false;
     const bool takes_relu = is_norm(*host) && unary.function == cnn::UnaryKernel::Function::relu;
-    if (!(is_conv(*host) || is_product(*host) || takes_relu)) return false;
+    if (!(is_conv(*host) || is_product(*host) || is_dynamic(*host) || takes_relu)) return false;
     // One function at most: longer chains leave oneDNN's fast implementations.
     const auto is_unary = [](const PostOp& post) { return post.kind == PostOp::Kind::unary; };
     if (std::ranges::any_of(host->post, is_unary)) return false;
@@ -184,8 +157,9 @@ class Fuser {
 
   bool absorb_add(std::size_t i, const std::string& value, const std::string& residual) {
     Group* host = host_of(value);
-    if (host == nullptr || !is_conv(*host)) return false;
-    const bool overwrites = host->post.empty() && may_overwrite(residual, i, owner_[value]);
+    if (host == nullptr || !(is_conv(*host) || is_dynamic(*host))) return false;
+    const bool overwrites =
+        is_conv(*host) && host->post.empty() && may_overwrite(residual, i, owner_[value]);
     if (!overwrites && !may_read(residual, owner_[value])) return false;
     if (graph_.value(value).shape != graph_.value(residual).shape) return false;
     host->post.push_back({PostOp::Kind::add, {}, residual});
@@ -196,8 +170,9 @@ class Fuser {
     const Group& group = groups_[host];
     const cnn::Value& sum = graph_.value(group.outputs().front());
     const auto adds = [](const PostOp& post) { return post.kind == PostOp::Kind::add; };
-    return residuals_ == Residuals::read && sum.shape.size() == 4 &&
-           cnn::element_count(sum.shape) > 0 && !graph_.is_weight(residual) &&
+    const bool reads =
+        is_dynamic(group) || (residuals_ == Residuals::read && sum.shape.size() == 4);
+    return reads && cnn::element_count(sum.shape) > 0 && !graph_.is_weight(residual) &&
            uses_[residual].made < host && std::ranges::none_of(group.post, adds);
   }
 

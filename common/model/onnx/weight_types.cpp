@@ -54,7 +54,8 @@ void settle_weight_types(SourceGraph& source) {
   fold_fp16_casts(graph);
   const auto not_factors =
       names_with_other_uses(graph, {"Conv", "ConvTranspose", "Gemm", "MatMul"});
-  const auto not_integer = names_with_other_uses(graph, {"Int8MatMul", "IntegerConv"});
+  const auto not_integer =
+      names_with_other_uses(graph, {"DynamicConv", "DynamicMatMul", "Int8MatMul", "IntegerConv"});
   for (auto& [name, weight] : graph.weights) {
     if (not_factors.contains(name)) weight = cnn::to_fp32(weight);
     if (!not_integer.contains(name) && source.int8_weights.erase(name) > 0) {

@@ -99,6 +99,9 @@ struct KindOf {
   std::string operator()(const cnn::IntegerConvKernel& kernel) const {
     return (*this)(kernel.conv);
   }
+  std::string operator()(const cnn::DynamicKernel& kernel) const {
+    return kernel.conv ? (*this)(*kernel.conv) : (*this)(cnn::MatMulKernel{});
+  }
   std::string operator()(const cnn::QuantiseKernel&) const { return "activation"; }
   std::string operator()(const cnn::DeconvKernel&) const { return "convolution transposed"; }
   std::string operator()(const cnn::PoolKernel& kernel) const {
@@ -140,6 +143,8 @@ struct KindOf {
 
 const cnn::ConvKernel* conv_of(const cnn::Kernel& kernel) {
   if (const auto* integer = std::get_if<cnn::IntegerConvKernel>(&kernel)) return &integer->conv;
+  const auto* dynamic = std::get_if<cnn::DynamicKernel>(&kernel);
+  if (dynamic != nullptr && dynamic->conv) return &*dynamic->conv;
   return std::get_if<cnn::ConvKernel>(&kernel);
 }
 

@@ -62,7 +62,8 @@ bool ends_in_logits(const cnn::Graph& graph) {
   static const std::set<std::string> kKeepValues{"Identity", "Reshape",   "Flatten",
                                                  "Squeeze",  "Unsqueeze", "Transpose"};
   static const std::set<std::string> kLinear{
-      "Gemm", "MatMul", "Int8MatMul", "Conv", "Add", "BatchNormalization", "LogSoftmax"};
+      "Gemm",        "MatMul", "Int8MatMul",         "DynamicMatMul", "Conv",
+      "DynamicConv", "Add",    "BatchNormalization", "LogSoftmax"};
   static const std::set<std::string> kMeans{"GlobalAveragePool", "AveragePool", "ReduceMean"};
   std::string value = graph.outputs[0].name;
   bool is_pooled = false;  // SqueezeNet's logits are the means of rectified maps.

@@ -70,6 +70,16 @@ void fit_integer_conv(Random& random, Case& test) {
   set_window(random, test);
 }
 
+void fit_dynamic(Random& random, Case& test, const Shape& shape) {
+  std::vector<std::int8_t> weights(static_cast<std::size_t>(element_count(shape)));
+  for (auto& weight : weights) weight = static_cast<std::int8_t>(random.between(-127, 127));
+  test.inputs = {test.inputs[0], Tensor{DType::i8, shape, Blob::of(std::move(weights))},
+                 Tensor::floats({2}, {0.5F, -7}), Tensor::floats({2}, {0.01F, -0.03F})};
+  test.variable = {0};
+  test.attributes.clear();
+  if (shape.size() == 4) set_window(random, test);
+}
+
 void fit_quantise(Random& random, Case& test) {
   test.inputs.resize(1);
   test.attributes = {{"scale", random.uniform(-0.01F, 0.1F)}, {"zero_point", any_number(random)}};
@@ -381,6 +391,14 @@ std::map<std::string, Fit> windows_and_products() {
       {"LpPool", fit_pool},
       {"ConvTranspose", fit_conv_transpose},
       {"IntegerConv", fit_integer_conv},
+      {"DynamicConv",
+       [](Random& random, Case& test) {
+         fit_dynamic(random, test, {2, 4, random.between(1, 3), 2});
+       }},
+      {"DynamicMatMul",
+       [](Random& random, Case& test) {
+         fit_dynamic(random, test, {2, test.inputs[0]->shape[3]});
+       }},
       {"Quantise", fit_quantise},
       {"ToLevels", fit_to_levels},
       {"FromLevels", fit_from_levels},

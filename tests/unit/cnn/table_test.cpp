@@ -34,6 +34,7 @@ constexpr std::array kKernels{"convolution",
                               "layer norm",
                               "quantise",
                               "integer convolution",
+                              "dynamic int8",
                               "expectation",
                               "reference"};
 static_assert(kKernels.size() == std::variant_size_v<Kernel>);
@@ -100,8 +101,8 @@ std::string table() {
           "\n"
           "The importer also accepts Attention, CastLike, If, Loop, sequences and quantised\n"
           "operators, and [rewrites them](../onnx/README.md#lowering) as the operators below.\n"
-          "Int8MatMul, IntegerConv, Quantise, ToLevels and FromLevels are internal: ONNX does not\n"
-          "have them.\n"
+          "DynamicConv, DynamicMatMul, Int8MatMul, IntegerConv, Quantise, ToLevels and FromLevels\n"
+          "are internal: ONNX does not have them.\n"
           "\n"
           "- *Layer*: whether the operator starts a layer, or belongs to the previous layer\n"
           "  (follows) or the next one (leads).\n"

@@ -18,7 +18,7 @@ TEST_P(OtherIsa, MatchesTheReferenceAndKeepsBitsForAnyThreads) {
   const std::string command =
       std::string("ONEDNN_MAX_CPU_ISA=") + GetParam() + " '" + hyps::test::bin_dir().string() +
       "/unit_engine' --gtest_filter='Bits.*:Determinism.*:Conv.*:"
-      "MatMul.*:Affine.*:Native.*:Softmax.*:Joins.*:Zoo/*Threads*/resnet18:Zoo/*Threads*/"
+      "MatMul.*:Affine.*:Native.*:Softmax.*:Joins.*:Int8.*:Zoo/*Threads*/resnet18:Zoo/*Threads*/"
       "mobilenet_v2'";
   EXPECT_EQ(std::system(command.c_str()), 0) << command;  // NOLINT(concurrency-mt-unsafe)
 }

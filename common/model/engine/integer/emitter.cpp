@@ -4,6 +4,8 @@
 #include <cmath>
 
 #include "common/model/engine/executor/maps.hpp"
+#include "common/model/engine/integer/convolution.hpp"
+#include "common/model/engine/integer/dynamic.hpp"
 #include "common/model/engine/integer/softmax.hpp"
 #include "common/model/engine/native/kernels.hpp"
 #include "common/model/engine/xnnpack/kernels.hpp"
@@ -11,38 +13,11 @@
 namespace hyps::engine {
 namespace {
 
-// XNNPACK holds a copy of streamed weights while it runs, so large layers are divided.
-constexpr std::int64_t kMaxStepBytes = std::int64_t{2} << 20U;
-
-// Reorders these output channels to [output][window position][input].
-BufferId pack_int8(Builder& builder, const cnn::Tensor& weights, const cnn::Range& outputs) {
-  const std::int64_t inputs = weights.shape[1];
-  const std::int64_t taps = weights.shape[2] * weights.shape[3];
-  return builder.constant(static_cast<std::size_t>(outputs.size() * inputs * taps),
-                          [&](std::byte* to) {
-                            for (std::int64_t m = outputs.begin; m < outputs.end; ++m) {
-                              const std::byte* filter = weights.data.data() + m * inputs * taps;
-                              for (std::int64_t tap = 0; tap < taps; ++tap) {
-                                for (std::int64_t c = 0; c < inputs; ++c)
-                                  *to++ = filter[c * taps + tap];
-                              }
-                            }
-                          });
-}
-
 void look_up(const cnn::QuantiseKernel& kernel, std::vector<float>& values) {
   for (float& value : values) {
     const int index = kernel.input.level_of(value) - cnn::Quantiser::kLowest;
     value = kernel.values[static_cast<std::size_t>(index)];
   }
-}
-
-bool gains_from_gathering(const ConvolutionForm& form) {
-  constexpr std::int64_t kMaxChannels = 4;
-  constexpr std::int64_t kMaxTaps = 49;
-  return form.groups == 1 && form.inputs <= kMaxChannels && form.x_stride == form.inputs &&
-         form.dilations.height * form.dilations.width == 1 && !form.reads_pixels_as_they_lie() &&
-         form.kernel.height * form.kernel.width <= kMaxTaps;
 }
 
 // Calls `use` for each range of channels that lies within one part of each list.
@@ -75,6 +50,10 @@ std::function<float(float, float)> arithmetic_of(cnn::BinaryKernel::Function fun
 
 bool IntegerEmitter::emit(const Group& group) {
   if (absorbed_.contains(&group.head)) return true;
+  if (const auto* dynamic = std::get_if<cnn::DynamicKernel>(&group.head.kernel)) {
+    emit_dynamic(builder_, group, *dynamic, library_);
+    return true;
+  }
   return group.absorbed.empty() &&
          std::visit([&](const auto& kernel) { return emit(group.head, kernel); },
                     group.head.kernel);
@@ -95,40 +74,13 @@ bool IntegerEmitter::has_levels(const std::vector<std::string>& values) const {
 }
 
 bool IntegerEmitter::emit(const Operation& op, const cnn::IntegerConvKernel& kernel) {
-  const auto& constants = builder_.graph().weights;
-  const cnn::Tensor& weights = constants.at(op.inputs[1]);
-  Levels x = to_levels(op.inputs[0], kernel.input);
-  ConvolutionForm form = convolution_form(kernel.conv, builder_.shape(op.inputs[0]), weights.shape);
-  form.x_stride = x.stride;
-  if (gains_from_gathering(form)) {
-    x = add_gathering(builder_, x, form, static_cast<std::int8_t>(kernel.input.zero_point));
-    form = {};
-    form.x.width = x.pixels;
-    form.inputs = form.x_stride = x.channels;
-  }
+  const Levels x = to_levels(op.inputs[0], kernel.input);
   Levels y = new_levels(builder_, builder_.shape(op.outputs[0]), kernel.output.values());
-  form.y_stride = y.stride;
   const std::string result = absorb_tables(op.outputs[0], y.values);
   // The lookup that the next convolution needs is done while the results are in the cache.
   auto next = readers_.convolution_input(result);
   if (next && (y.values == next->values() || !is_lossless(y.values, *next))) next.reset();
-  const std::int64_t filter_bytes = cnn::element_count(weights.shape) / y.channels;
-  const std::int64_t most = form.groups > 1 ? y.channels : kMaxStepBytes / filter_bytes / 16 * 16;
-  for (std::int64_t begin = 0; begin < y.channels; begin += most) {
-    const cnn::Range outputs{begin, std::min(begin + most, y.channels)};
-    form.outputs = outputs.size() / form.groups;
-    Requantisation with{kernel.input.zero_point, kernel.output.zero_point, {}, {}};
-    for (auto m = static_cast<std::size_t>(begin); std::cmp_less(m, outputs.end); ++m) {
-      with.biases.push_back(static_cast<std::int32_t>(constants.at(op.inputs[2]).f32()[m]));
-      with.multipliers.push_back(constants.at(op.inputs[3]).f32()[m]);
-    }
-    const Levels part = y.part(begin, outputs.size());
-    std::vector<PixelOp> epilogue;
-    if (next) epilogue.push_back(requantising(part, part, *next));
-    add_integer_convolution(builder_, form, x.map(), part.map(),
-                            pack_int8(builder_, weights, outputs), std::move(with),
-                            std::move(epilogue));
-  }
+  add_level_convolution(builder_, op, x, y, next, library_);
   if (next) y.values = next->values();
   define(result, {y});
   return true;
@@ -256,7 +208,10 @@ bool IntegerEmitter::emit(const Operation& op, const cnn::BinaryKernel& kernel) 
   const Levels y = new_levels(builder_, shape, quantiser->values());
   for_common_ranges(maps_.at(op.inputs[0]), maps_.at(op.inputs[1]),
                     [&](std::int64_t begin, const Levels& a, const Levels& b) {
-                      add_combining(builder_, y.part(begin, a.channels), a, b, combine, *quantiser);
+                      const Levels part = y.part(begin, a.channels);
+                      if (kernel.function != cnn::BinaryKernel::Function::add ||
+                          !add_level_sum(builder_, part, a, b, *quantiser))
+                        add_combining(builder_, part, a, b, combine, *quantiser);
                     });
   define(op.outputs[0], {y});
   return true;

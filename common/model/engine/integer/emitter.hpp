@@ -8,6 +8,7 @@
 #include <set>
 
 #include "common/model/engine/integer/levels.hpp"
+#include "common/model/engine/integer/product.hpp"
 #include "common/model/engine/integer/readers.hpp"
 
 namespace hyps::engine {
@@ -15,8 +16,8 @@ namespace hyps::engine {
 class IntegerEmitter {
  public:
   // It must outlive the builder's last use.
-  IntegerEmitter(Builder& builder, const Program& program)
-      : builder_(builder), readers_(builder.graph(), program) {}
+  IntegerEmitter(Builder& builder, const Program& program, Int8Library library)
+      : builder_(builder), readers_(builder.graph(), program), library_(library) {}
 
   // Returns false, having added no step for it, if the group is to run on floats.
   bool emit(const Group& group);
@@ -53,6 +54,7 @@ class IntegerEmitter {
 
   Builder& builder_;
   const Readers readers_;
+  const Int8Library library_;
   std::map<std::string, Parts> maps_;
   std::set<const Operation*> absorbed_;
 };

@@ -136,6 +136,19 @@ std::optional<Quantiser> linear_form(const std::vector<float>& values) {
   return quantiser.values() == values ? std::optional(quantiser) : std::nullopt;
 }
 
+// Comparing each term with a bound that it never exceeds keeps the compiler from fusing its product
+// with the sum, which would round differently from the reference.
+HYPS_INLINE void sum_levels(std::int8_t* __restrict y, const std::int8_t* a, const std::int8_t* b,
+                            std::int64_t count, const std::array<Quantiser, 3> quantisers) {
+  const auto term = [](const Quantiser& quantiser, int level) {
+    const float value = quantiser.value_of(level);
+    const float bound = quantiser.value_of(Quantiser::kHighest);
+    return value < bound ? value : bound;
+  };
+  for (std::int64_t i = 0; i < count; ++i)
+    y[i] = quantisers[0].level_of(term(quantisers[1], a[i]) + term(quantisers[2], b[i]));
+}
+
 }  // namespace
 
 bool is_lossless(const std::vector<float>& values, const Quantiser& quantiser) {
@@ -236,6 +249,29 @@ void add_combining(Builder& builder, const Levels& to, const Levels& a, const Le
     }
   };
   add_pixel_op(builder, {"int8 arithmetic", kMoveCost, {maps[0], maps[1], maps[2], {table}}, run});
+}
+
+bool add_level_sum(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
+                   const Quantiser& quantiser) {
+  const auto left = linear_form(a.values);
+  const auto right = linear_form(b.values);
+  if (!left || !right || widest_vector() == 4) return false;
+  const std::array maps{to.map(), a.map(), b.map()};
+  const std::array quantisers{quantiser, *left, *right};
+  const auto run = [=](const Addresses& addresses, const MapPatch& patch) {
+    const bool is_dense = std::ranges::count(maps, patch.channels.size(), &PixelMap::stride) == 3;
+    const std::int64_t pixels = is_dense ? patch.pixels.size() : 1;
+    for (std::int64_t pixel = patch.pixels.begin; pixel < patch.pixels.end; pixel += pixels) {
+      const auto at = [&](std::size_t k) {
+        return reinterpret_cast<std::int8_t*>(maps[k].at(addresses, pixel, patch.channels.begin));
+      };
+      vectorised([&]<int>() {
+        sum_levels(at(0), at(1), at(2), pixels * patch.channels.size(), quantisers);
+      });
+    }
+  };
+  add_pixel_op(builder, {"int8 arithmetic", kMoveCost, {maps[0], maps[1], maps[2]}, run});
+  return true;
 }
 
 void add_dequantising(Builder& builder, const Place& to, const Levels& from) {

@@ -47,6 +47,10 @@ Levels sorted(Builder& builder, const Levels& levels);
 void add_combining(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
                    const std::function<float(float, float)>& combine,
                    const cnn::Quantiser& quantiser);
+// The same for a sum, by vector arithmetic. Returns false, having added nothing, where the table is
+// faster or the values are not evenly spaced.
+bool add_level_sum(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
+                   const cnn::Quantiser& quantiser);
 
 // Returns a map with one pixel for each window of the convolution, which holds that window's
 // elements. REQUIRES: x has no gaps, and the form has one group and no dilation.

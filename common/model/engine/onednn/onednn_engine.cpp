@@ -28,7 +28,7 @@ namespace hyps::engine {
 namespace {
 
 // Rises whenever the same graph is packed otherwise than before.
-constexpr int kLayoutVersion = 12;
+constexpr int kLayoutVersion = 13;
 
 Kernels requested(Kernels kernels) {
   const char* name = std::getenv("HYPS_ENGINE");  // NOLINT(concurrency-mt-unsafe): nobody sets it
@@ -125,7 +125,7 @@ class OneDnnEngine : public Engine {
       Constants constants(packing, xnnpack_);
       Builder builder(graph, engine_, shared_->cores.lanes(), find_joins(graph, program),
                       constants);
-      IntegerEmitter integers(builder, program);
+      IntegerEmitter integers(builder, program, int8_library(xnnpack_));
       std::optional<Fp16Emitter> halves;
       if (fp16_ && graph.precision == cnn::Precision::fp16) halves.emplace(builder, program);
       for (const auto& group : program) {

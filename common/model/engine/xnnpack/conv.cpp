@@ -25,6 +25,7 @@ class ConvolutionStep : public Step {
     std::size_t weights_bytes = 0;
     std::optional<std::size_t> bias;
     std::optional<Requantisation> integer;
+    std::optional<DynamicScaling> dynamic = {};
   };
   ConvolutionStep(const ConvolutionForm& form, const PixelMap& x, const PixelMap& y,
                   Constants constants, std::vector<PixelOp> epilogue = {})
@@ -33,9 +34,13 @@ class ConvolutionStep : public Step {
         y_(y),
         constants_(std::move(constants)),
         epilogue_(std::move(epilogue)) {
-    if (!constants_.integer) return;
-    scaling_ = {LoadedWeights::of(std::as_bytes(std::span(constants_.integer->biases))),
-                LoadedWeights::of(std::as_bytes(std::span(constants_.integer->multipliers)))};
+    const auto loaded = [](const auto& numbers) {
+      return LoadedWeights::of(std::as_bytes(std::span(numbers)));
+    };
+    if (const auto& with = constants_.integer)
+      scaling_ = {loaded(with->biases), loaded(with->multipliers)};
+    if (const auto& with = constants_.dynamic)
+      scaling_ = {loaded(with->biases), loaded(with->scales)};
   }
 
   void run(const Addresses& addresses, Pool& pool, Weights& weights) override {
@@ -43,6 +48,8 @@ class ConvolutionStep : public Step {
     const auto finish = [&](const cnn::Range& pixels, const cnn::Range& channels) {
       for (const PixelOp& op : epilogue_) op.run(addresses, {pixels, channels});
     };
+    if (const auto& with = constants_.dynamic)
+      packed_->set_row_scales(reinterpret_cast<const RowScale*>(addresses[with->row_scales]));
     packed_->run(x_.at(addresses, 0), y_.at(addresses, 0), pool, finish);
     if (!weights.stays(constants_.weights)) packed_.reset();
   }
@@ -69,9 +76,11 @@ class ConvolutionStep : public Step {
     const auto floats = [&](std::size_t number) {
       return reinterpret_cast<const float*>(weights.data(number));
     };
+    const auto* levels = reinterpret_cast<const std::int8_t*>(weights.data(constants_.weights));
     if (constants_.integer) {
-      packed_.emplace(form_, reinterpret_cast<const std::int8_t*>(weights.data(constants_.weights)),
-                      *constants_.integer);
+      packed_.emplace(form_, levels, *constants_.integer);
+    } else if (const auto& with = constants_.dynamic) {
+      packed_.emplace(form_, levels, with->biases.data(), with->scales.data());
     } else {
       packed_.emplace(form_, floats(constants_.weights),
                       constants_.bias ? floats(*constants_.bias) : nullptr);
@@ -225,6 +234,27 @@ void add_integer_convolution(Builder& builder, const ConvolutionForm& form, cons
   builder.add(
       std::make_unique<ConvolutionStep>(form, x, y, std::move(constants), std::move(epilogue)),
       std::vector{x.buffer, y.buffer, weights}, "xnnpack int8");
+}
+
+void add_dynamic_product(Builder& builder, const PixelMap& rows, const PixelMap& y,
+                         const Limits& limits, BufferId weights, DynamicScaling with,
+                         std::vector<PixelOp> epilogue) {
+  ConvolutionForm form;
+  form.x.width = rows.pixels;
+  form.inputs = form.x_stride = rows.channels;
+  form.outputs = y.channels;
+  form.y_stride = y.stride;
+  form.least = limits.least;
+  form.most = limits.most;
+  std::vector used{rows.buffer, y.buffer, weights, with.row_scales};
+  for (const PixelOp& op : epilogue) {
+    for (const PixelMap& operand : op.operands) used.push_back(operand.buffer);
+  }
+  const auto& buffer = builder.buffers[weights];
+  ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, {}, {}, std::move(with)};
+  builder.add(
+      std::make_unique<ConvolutionStep>(form, rows, y, std::move(constants), std::move(epilogue)),
+      used, "xnnpack int8");
 }
 
 void add_pointwise(Builder& builder, const Place& x, const Place& y, BufferId weights,

@@ -63,27 +63,16 @@ void start_library() {
 std::uint32_t narrow(std::int64_t value) { return static_cast<std::uint32_t>(value); }
 std::size_t size(std::int64_t value) { return static_cast<std::size_t>(value); }
 
-// The functions for each element type take the same arguments before and after their own.
-template <typename Create, typename... Own>
-xnn_operator_t create(std::span<const std::byte>& packed, Create* function,
-                      const ConvolutionForm& form, Own... own) {
+// Calls make(&made), and sets `packed` to where the operator has put its weights.
+template <typename Make>
+xnn_operator_t recorded(std::span<const std::byte>& packed, const Make& make) {
   constexpr std::size_t kMaxAllocations = 16;
   start_library();
-  const std::uint32_t flags = form.is_half ? XNN_FLAG_FP32_STATIC_WEIGHTS : 0;
   xnn_operator_t made = nullptr;
   Allocations allocations;
   allocations.reserve(kMaxAllocations);
   recorded_allocations = &allocations;
-  const xnn_status status = function(
-      narrow(form.pads_begin.height), narrow(form.pads_end.width), narrow(form.pads_end.height),
-      narrow(form.pads_begin.width), narrow(form.kernel.height), narrow(form.kernel.width),
-      narrow(form.strides.height), narrow(form.strides.width), narrow(form.dilations.height),
-      narrow(form.dilations.width), narrow(form.groups), size(form.inputs), size(form.outputs),
-      size(form.x_stride), size(form.y_stride), own..., flags,
-#ifdef HYPS_XNNPACK_2024
-      nullptr, nullptr,
-#endif
-      &made);
+  const xnn_status status = make(&made);
   recorded_allocations = nullptr;
   require_success(status, "make");
   // Apart from the operator and its weights, there is at most a row of zeros for the padding.
@@ -92,6 +81,25 @@ xnn_operator_t create(std::span<const std::byte>& packed, Create* function,
       packed = one;
   }
   return made;
+}
+
+// The functions for each element type take the same arguments before and after their own.
+template <typename Create, typename... Own>
+xnn_operator_t create(std::span<const std::byte>& packed, Create* function,
+                      const ConvolutionForm& form, Own... own) {
+  const std::uint32_t flags = form.is_half ? XNN_FLAG_FP32_STATIC_WEIGHTS : 0;
+  return recorded(packed, [&](xnn_operator_t* made) {
+    return function(
+        narrow(form.pads_begin.height), narrow(form.pads_end.width), narrow(form.pads_end.height),
+        narrow(form.pads_begin.width), narrow(form.kernel.height), narrow(form.kernel.width),
+        narrow(form.strides.height), narrow(form.strides.width), narrow(form.dilations.height),
+        narrow(form.dilations.width), narrow(form.groups), size(form.inputs), size(form.outputs),
+        size(form.x_stride), size(form.y_stride), own..., flags,
+#ifdef HYPS_XNNPACK_2024
+        nullptr, nullptr,
+#endif
+        made);
+  });
 }
 
 // Per-channel scales, because only those kernels round alike on all processors.
@@ -137,11 +145,39 @@ Convolution::Convolution(const ConvolutionForm& form, const std::int8_t* weights
                        static_cast<std::int8_t>(with.output_zero_point), 1.0F,
                        std::int8_t{INT8_MIN}, std::int8_t{INT8_MAX})) {}
 
+Convolution::Convolution(const ConvolutionForm& form, [[maybe_unused]] const std::int8_t* weights,
+                         [[maybe_unused]] const float* biases, [[maybe_unused]] const float* scales)
+    : form_(form),
+      is_integer_(true),
+      is_dynamic_(true),
+      operator_(recorded(packed_weights_, [&]([[maybe_unused]] xnn_operator_t* made) {
+#ifdef HYPS_XNNPACK_2024
+        static_assert(sizeof(RowScale) == sizeof(xnn_quantization_params) &&
+                      RowScale::kSpare >= XNN_EXTRA_QUANTIZATION_PARAMS);
+        return xnn_create_fully_connected_nc_qd8_f32_qc8w(
+            size(form.inputs), size(form.outputs), size(form.x_stride), size(form.y_stride), scales,
+            weights, biases, form.least, form.most, 0, nullptr, nullptr, made);
+#else
+        return xnn_status_unsupported_parameter;
+#endif
+      })) {
+}
+
 // Tells the operator where its maps are and makes the table for them.
 void Convolution::shape(const ConvolutionForm::Plane& x, std::int64_t images, const void* from,
                         void* to) {
   const auto threads = LoopsOn::threads();
 #ifdef HYPS_XNNPACK_2024
+  if (is_dynamic_) {
+    require_success(
+        xnn_reshape_fully_connected_nc_qd8_f32_qc8w(operator_.get(), size(x.width), threads),
+        "shape");
+    return require_success(
+        xnn_setup_fully_connected_nc_qd8_f32_qc8w(
+            operator_.get(), static_cast<const std::int8_t*>(from), static_cast<float*>(to),
+            reinterpret_cast<const xnn_quantization_params*>(row_scales_)),
+        "place");
+  }
   std::size_t bytes = 0;
   std::size_t alignment = 1;
   const auto reshape = is_integer_     ? xnn_reshape_convolution2d_nhwc_qs8_qc8w
@@ -188,7 +224,9 @@ Blocking Convolution::blocking(const Finish& finish) const {
     return std::max<std::int64_t>(bytes / each, 1);
   };
   if (filter * form_.outputs <= kCachedWeights) {
-    return {pixels, channels, width, fitting(kBandOutputs, channels * element), channels, finish};
+    return {pixels,   channels,
+            width,    fitting(kBandOutputs, channels * (is_dynamic_ ? 4 : element)),
+            channels, finish};
   }
   const std::int64_t advance = form_.strides.height * form_.strides.width * form_.inputs * element;
   const std::int64_t bands = (pixels - 1) / fitting(kBandInputs, std::min(advance, filter)) + 1;
@@ -250,6 +288,14 @@ bool Convolution::has_fp16() {
     }
   }();
   return kHasKernels;
+}
+
+bool Convolution::has_dynamic() {
+#ifdef HYPS_XNNPACK_2024
+  return true;
+#else
+  return false;
+#endif
 }
 
 std::string Convolution::library() {

@@ -52,12 +52,26 @@ struct Requantisation {
   std::vector<float> multipliers;
 };
 
+// What one row of 8-bit levels stands for. XNNPACK has the same layout.
+struct RowScale {
+  static constexpr std::int64_t kSpare = 16;  // XNNPACK reads up to so many beyond the last.
+
+  std::int32_t zero_point = 0;
+  float scale = 1;
+};
+
 class Convolution {
  public:
   // Packs the weights, [groups * outputs][kernel][inputs], and the bias, which may be null.
   Convolution(const ConvolutionForm& form, const float* weights, const float* bias);
   // The same between maps of int8 levels (cnn::IntegerConvKernel). The form's limits do not apply.
   Convolution(const ConvolutionForm& form, const std::int8_t* weights, const Requantisation& with);
+  // The same from int8 rows to floats (cnn::DynamicKernel). REQUIRES: has_dynamic(), and the form
+  // is that of a matrix product.
+  Convolution(const ConvolutionForm& form, const std::int8_t* weights, const float* biases,
+              const float* scales);
+  // Of the rows in the next run.
+  void set_row_scales(const RowScale* scales) { row_scales_ = scales; }
   // Reads up to 16 bytes beyond x. Calls `finish` for each part of y while it is in the cache.
   using Finish = std::function<void(const cnn::Range& pixels, const cnn::Range& channels)>;
   void run(
@@ -75,6 +89,8 @@ class Convolution {
   static std::string library();
   // Whether it has fp16 kernels for this processor. Those for x86 are no faster than fp32.
   static bool has_fp16();
+  // Debian 12's release has no product with a scale for each row.
+  static bool has_dynamic();
 
  private:
   void shape(const ConvolutionForm::Plane& x, std::int64_t images, const void* from, void* to);
@@ -85,6 +101,8 @@ class Convolution {
   };
   ConvolutionForm form_;
   bool is_integer_ = false;
+  bool is_dynamic_ = false;
+  const RowScale* row_scales_ = nullptr;
   std::span<const std::byte> packed_weights_;  // Creating the operator sets it.
   std::unique_ptr<xnn_operator, Delete> operator_;
   std::vector<std::byte> workspace_;  // sums of depthwise windows that take several passes

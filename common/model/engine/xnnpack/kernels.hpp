@@ -38,6 +38,15 @@ ConvolutionForm convolution_form(const cnn::ConvKernel& kernel, const cnn::Shape
 void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const PixelMap& x,
                              const PixelMap& y, BufferId weights, Requantisation with,
                              std::vector<PixelOp> epilogue);
+// The operands of a dynamic layer, besides its weights.
+struct DynamicScaling {
+  BufferId row_scales = 0;
+  std::vector<float> biases;
+  std::vector<float> scales;
+};
+void add_dynamic_product(Builder& builder, const PixelMap& rows, const PixelMap& y,
+                         const Limits& limits, BufferId weights, DynamicScaling with,
+                         std::vector<PixelOp> epilogue);
 // The maps set the form's strides and type. `epilogue` runs on each patch of the result.
 void add_convolution(Builder& builder, ConvolutionForm form, const PixelMap& x, const PixelMap& y,
                      BufferId weights, const std::vector<float>& bias,
