@@ -1,8 +1,10 @@
 #include "services/manager/hub_view.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
+#include "common/cluster/protocol/like_workers.hpp"
 #include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/observed.hpp"
 #include "common/plan/planning/stream.hpp"
@@ -11,6 +13,38 @@
 namespace hyps::manager {
 
 using protocol::ModelRecord;
+
+namespace {
+
+bool is_voted_in_int8(const protocol::Snapshot& snapshot, const ModelRecord& model) {
+  const auto spec_named = [&](const std::string& name) {
+    const auto second = std::ranges::find(snapshot.models, ModelName(name), &ModelRecord::name);
+    return second == snapshot.models.end() ? nullptr : &second->spec;
+  };
+  return model.spec.replicas > 1 && model.spec.replica_mode != "standby" &&
+         protocol::needs_like_workers(model.spec, spec_named);
+}
+
+// Keeps the largest group with one numerics fingerprint. It must be able to read the images.
+void keep_largest_like_group(const protocol::Snapshot& snapshot, bool any_zone,
+                             std::vector<planning::Device>& devices) {
+  std::map<WorkerId, std::string> fingerprints;
+  for (const protocol::WorkerState& worker : snapshot.workers)
+    fingerprints[worker.info.id] = worker.info.arithmetic;
+  std::map<std::string, std::pair<int, int>> sizes;
+  for (const planning::Device& device : devices) {
+    auto& [safe, all] = sizes[fingerprints[device.id]];
+    safe += !device.quarantined && (device.safe_zone || any_zone) ? 1 : 0;
+    ++all;
+  }
+  const auto largest =
+      std::ranges::max_element(sizes, {}, [](const auto& entry) { return entry.second; });
+  std::erase_if(devices, [&](const planning::Device& device) {
+    return fingerprints[device.id] != largest->first;
+  });
+}
+
+}  // namespace
 
 bool HubView::take(const protocol::Snapshot& snapshot) {
   if (snapshot_ && snapshot.version < snapshot_->version && !any_version_) return false;
@@ -29,6 +63,9 @@ bool HubView::take(const protocol::Snapshot& snapshot) {
   names_.clear();
   plans_.clear();
   for (const ModelRecord& model : snapshot.models) {  // A successor follows its model.
+    bool& needs_like_workers = reports_[model.name].needs_like_workers;
+    needs_like_workers =
+        (names_.contains(model.name) && needs_like_workers) || is_voted_in_int8(snapshot, model);
     names_.insert(model.name);
     plans_.insert(model.plan);
     reports_[model.name].any_zone = model.spec.any_zone;
@@ -56,6 +93,7 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
     return (device.safe_zone || report.any_zone) && !device.quarantined && !is_avoided(device);
   };
   if (std::ranges::any_of(devices, can_serve)) std::erase_if(devices, is_avoided);
+  if (report.needs_like_workers) keep_largest_like_group(*snapshot_, report.any_zone, devices);
   const protocol::HubInfo& hub = snapshot_->hub;
   const double disk_rate = hub.disk_rate > 0 ? hub.disk_rate : planning::tuning::kCardWriteRate;
   for (planning::Device& device : devices) {
@@ -65,6 +103,11 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
   }
   if (!report.gflops.empty()) planning::take_model_speeds(report.gflops, devices);
   return devices;
+}
+
+bool HubView::omits_unlike_workers(const ModelName& model) const {
+  return reports_.contains(model) && reports_.at(model).needs_like_workers &&
+         devices_with(model).size() < devices_.size();
 }
 
 }  // namespace hyps::manager

@@ -42,12 +42,15 @@ class HubView {
   [[nodiscard]] const std::vector<planning::Device>& devices() const { return devices_; }
   // As they are for that model: what it is sent, and how fast they were with it.
   [[nodiscard]] std::vector<planning::Device> devices_with(const ModelName& model) const;
+  // Whether that leaves some out, because they cannot vote together with the others.
+  [[nodiscard]] bool omits_unlike_workers(const ModelName& model) const;
 
  private:
   // Its last three members outlive a restart of the hub.
   struct Report {
     bool is_streaming = false;
     bool any_zone = false;
+    bool needs_like_workers = false;
     bool is_durable = true;
     std::vector<WorkerId> avoided;
     std::uint64_t picture_bytes = 0;

@@ -118,6 +118,9 @@ Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
   }
   complete_fused(plan, old, devices, new_epoch(), wanted);
   add_reserves(plan, old, devices, others.with_copies, new_epoch(), wanted);
+  if (!wanted.problem.empty() && c_.hub.omits_unlike_workers(model.name))
+    wanted.problem +=
+        "; with --fast, only workers with equal processors and systems can vote together";
   return wanted;
 }
 

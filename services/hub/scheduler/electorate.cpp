@@ -4,6 +4,7 @@
 #include <cmath>
 #include <tuple>
 
+#include "common/cluster/protocol/like_workers.hpp"
 #include "common/cluster/voting/tally.hpp"
 #include "common/plan/planning/replicas.hpp"
 #include "services/hub/scheduler/objections.hpp"
@@ -12,6 +13,11 @@
 
 namespace hyps::hub {
 namespace {
+
+const protocol::ModelRecord* model_of_plan(const State& s, const PlanState& plan) {
+  const protocol::ModelRecord* next = s.models.find(Place::successor, plan.model);
+  return next != nullptr && next->plan == plan.id ? next : s.models.find(plan.model);
+}
 
 // The fields are in the order in which they rank a worker.
 struct Holder {
@@ -60,8 +66,8 @@ void prefer_equal_fingerprints(const State& s, std::int64_t quorum, std::vector<
   const auto best = std::ranges::find_if(holders, [&](const Holder& holder) {
     return std::ranges::count(holders, fingerprint(holder), fingerprint) >= quorum;
   });
-  if (best == holders.end()) return;
-  for (Holder& holder : holders) holder.is_unlike = fingerprint(holder) != fingerprint(*best);
+  for (Holder& holder : holders)
+    holder.is_unlike = best == holders.end() || fingerprint(holder) != fingerprint(*best);
   std::ranges::stable_sort(holders, {}, &Holder::rank);
 }
 
@@ -91,6 +97,18 @@ std::vector<Holder> ranked_holders(const State& s, const Task& task) {
   return holders;
 }
 
+// Keeps the holders that compute the bits of the ballot's replicas or, before it opens, those of
+// the best holder that has a quorum.
+void keep_like_holders(const State& s, const Task& task, const Ballot* ballot,
+                       std::vector<Holder>& holders) {
+  if (!needs_like_voters(s, task)) return;
+  std::erase_if(holders, [&](const Holder& holder) {
+    return ballot != nullptr
+               ? s.workers.at(holder.route->worker).info.arithmetic != ballot->fingerprint
+               : holder.is_unlike;
+  });
+}
+
 // Quarantined workers always take part, because that is how they regain trust. Returns false if
 // the ballot should wait for one.
 bool add_shadows(const State& s, const Task& task, std::vector<protocol::Route>& asked) {
@@ -111,9 +129,7 @@ bool add_shadows(const State& s, const Task& task, std::vector<protocol::Route>&
 
 partition::Replication replication_of(const State& s, const PlanState& plan,
                                       const partition::Partition& partition) {
-  const protocol::ModelRecord* next = s.models.find(Place::successor, plan.model);
-  const protocol::ModelRecord* model =
-      next != nullptr && next->plan == plan.id ? next : s.models.find(plan.model);
+  const protocol::ModelRecord* model = model_of_plan(s, plan);
   const bool asks_all = model != nullptr && model->spec.asks_all_replicas();
   return asks_all ? partition.replication.asking_all() : partition.replication;
 }
@@ -132,11 +148,22 @@ std::set<PartitionName> reserves_on(const State& s, const PlanState& plan, const
   return planning::reserves_on(worker.device, plan.declared(), holders);
 }
 
+bool needs_like_voters(const State& s, const Task& task) {
+  const protocol::ModelRecord* model = model_of_plan(s, task.plan());
+  const auto spec_named = [&](const std::string& name) {
+    const protocol::ModelRecord* second = s.models.find(ModelName(name));
+    return second == nullptr ? nullptr : &second->spec;
+  };
+  return model != nullptr && partition::has_layers(task.partition().kind) &&
+         protocol::needs_like_workers(model->spec, spec_named);
+}
+
 std::vector<protocol::Route> first_voters(const State& s, const Task& task) {
   const partition::Replication replication = replication_of(s, task.plan(), task.partition());
   const std::int64_t setbacks = task.failures() + task.tie().count;
   const std::ptrdiff_t wanted = setbacks > 0 ? replication.max_votes() : replication.runs();
   std::vector<Holder> holders = ranked_holders(s, task);
+  keep_like_holders(s, task, nullptr, holders);
   // After a disagreement, the other workers that are free get their turn.
   if (const auto free = std::ranges::count_if(holders, &Holder::is_free);
       setbacks > 0 && free > wanted) {
@@ -170,7 +197,9 @@ std::vector<protocol::Route> further_voters(const State& s, const Task& task,
   const std::ptrdiff_t missing = std::min(ballot.wanted - active, room);
   if (missing <= 0) return {};
   std::vector<protocol::Route> asked;
-  for (const Holder& holder : ranked_holders(s, task)) {
+  std::vector<Holder> holders = ranked_holders(s, task);
+  keep_like_holders(s, task, &ballot, holders);
+  for (const Holder& holder : holders) {
     if (std::ssize(asked) < missing && holder.objection != Objection::suspect &&
         !ballot.copies.contains(holder.route->worker))
       asked.push_back(*holder.route);

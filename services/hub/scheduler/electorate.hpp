@@ -14,6 +14,8 @@ partition::Replication replication_of(const State& s, const PlanState& plan,
 // The plan's partitions that this worker holds only in reserve.
 std::set<PartitionName> reserves_on(const State& s, const PlanState& plan, const Worker& worker);
 
+// Whether only workers with equal numerics fingerprints can vote on the task.
+bool needs_like_voters(const State& s, const Task& task);
 // The replicas that open a ballot. There are none if they are too few, or if one has no credit yet.
 std::vector<protocol::Route> first_voters(const State& s, const Task& task);
 // The replicas that should join the task's ballot now, whether or not they have a credit.

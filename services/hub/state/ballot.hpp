@@ -28,6 +28,7 @@ struct Ballot {
   bool decided = false;
   bool is_exact = false;  // Its outputs must be identical, whatever the workers' fingerprints are.
   bool depends_on_decoders = false;
+  std::string fingerprint;  // That of all its voters, if the model needs them to be alike.
   std::map<WorkerId, protocol::TaskFailure>
       rejections;                 // Why replicas have found the input invalid.
   std::vector<WorkerId> members;  // of the verdict, whose outputs have not been asked for yet

@@ -46,6 +46,14 @@ bool has_other_decoders(const Ballot& ballot, const WorkerId& worker,
          ballot.depends_on_decoders;
 }
 
+// It may be quarantined, or have been replaced by another machine since it was asked.
+bool is_unlike_voter(const Ballot& ballot, const WorkerId& worker,
+                     const std::vector<WorkerId>& quorum) {
+  const auto fingerprint = [&](const WorkerId& id) { return ballot.copies.at(id).arithmetic; };
+  return !ballot.fingerprint.empty() && !quorum.empty() &&
+         std::ranges::count(quorum, fingerprint(worker), fingerprint) == 0;
+}
+
 bool has_checkpoints(const State& s, const JobId& job) {
   return s.jobs.contains(job) ||
          (s.finished.has_feature_maps(job) && s.finished.at(job).summary.state == JobState::done);
@@ -100,6 +108,8 @@ void Voting::open_ballot(Task& task) {
   ballot.inputs = task.inputs();
   ballot.depends_on_decoders = depends_on_decoders(task.partition());
   ballot.is_exact = needs_exact_votes(task.partition());
+  if (needs_like_voters(s_, task))
+    ballot.fingerprint = workers_.at(asked.front().worker).info.arithmetic;
   for (const protocol::Route& route : asked) ask(task, ballot, {route.worker, route.epoch});
 }
 
@@ -381,7 +391,8 @@ bool Voting::judge(Ballot& ballot, const protocol::Verdict& verdict) {
     if (is_new(worker)) reputations_.count_agreement(worker, verdict.task);
   }
   for (const WorkerId& worker : verdict.liars) {
-    if (is_new(worker) && !has_other_decoders(ballot, worker, verdict.members))
+    if (is_new(worker) && !has_other_decoders(ballot, worker, verdict.members) &&
+        !is_unlike_voter(ballot, worker, verdict.members))
       reputations_.count_fault(worker, verdict.task, verdict.reason);
   }
   return has_news;

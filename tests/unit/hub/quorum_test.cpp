@@ -79,6 +79,35 @@ TEST_F(Quorum, WorkersWithEqualFingerprintsVoteTogether) {
   EXPECT_EQ(runs_of("w1"), 0);
 }
 
+TEST_F(Quorum, InInt8AnUnlikeWorkerIsNeitherAskedNorAccused) {
+  w_.deploys_fast = true;
+  deploy({.replicas = 3, .quorum = 2}, {"w1", "w2", "w3", "w4"});
+  w_.workers.at("w1").info.arithmetic = "another";
+  w_.workers.at("w1").lie = wrong_layers;
+  w_.workers.at("w2").lie = wrong_layers;
+  greet();
+  w_.pass(1000);
+  run(3);
+  EXPECT_EQ(runs_of("w1"), 0);
+  EXPECT_EQ(quarantined(), Names{"w2"});
+}
+
+TEST_F(Quorum, InInt8AWorkerThatHasChangedSinceItWasAskedIsNotAccused) {
+  w_.deploys_fast = true;
+  deploy({partition::Replication::Mode::all, 3, 2}, {"w1", "w2", "w3"});
+  w_.workers.at("w1").mute = true;
+  w_.infer("job");
+  w_.run_dry();
+  w_.workers.at("w1").info.arithmetic = "another";
+  w_.workers.at("w1").lie = wrong_layers;
+  w_.workers.at("w1").mute = false;
+  greet();
+  w_.pass(5000);
+  expect_right("job");
+  EXPECT_EQ(runs_of("w1"), 1);
+  EXPECT_EQ(quarantined(), Names());
+}
+
 TEST_F(Quorum, ATieCostsOneMoreTaskAndNoTime) {
   for (const int replicas : {2, 3}) {
     SCOPED_TRACE(replicas);

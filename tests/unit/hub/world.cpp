@@ -394,7 +394,7 @@ void World::deploy() {
   const std::string onnx = "the model";
   const protocol::FileRef file{"model.onnx", onnx.size(), digest_of(std::string_view(onnx))};
   request(protocol::PartPut{file.digest, file.bytes, 0, Blob::copy_of(onnx)});
-  protocol::ModelSpec spec;
+  protocol::ModelSpec spec{.fast = deploys_fast};
   const partition::Partition* voted = partition::first_voted(plan);
   if (voted != nullptr && voted->replication.mode == partition::Replication::Mode::all)
     spec.replica_mode = "all";

@@ -122,6 +122,7 @@ class World : bus::Outlet, Rounds::Witness {
   bool disk_syncs = true;        // If false, the test completes each Sync itself.
   bool checks_each_step = true;  // Checking the invariants takes long with thousands of jobs.
   bool voter_alive = true;
+  bool deploys_fast = false;
   bool broker_acknowledges = true;        // answers
   std::vector<std::string> asked_voters;  // one entry a ballot
   std::vector<protocol::Ballot> ballots;  // as shown to voters

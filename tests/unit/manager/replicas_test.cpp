@@ -53,6 +53,19 @@ TEST_F(ManagerReplicas, AreOnDifferentWorkersWithEpochsOfTheirOwn) {
   EXPECT_THAT(published<SetRoutes>(world.show()), IsEmpty()) << "nothing is different any more";
 }
 
+TEST_F(ManagerReplicas, OfAFastModelAreOnTheLargestGroupOfLikeWorkers) {
+  deploy(5, 200, 3, 2);
+  world.model_named("m").spec = {.fast = true, .replicas = 3};
+  for (const char* id : {"w1", "w2"}) world.worker_named(id).info.arithmetic = "another";
+  world.settle(world.show());
+  for (const auto& [partition, of] : routes())
+    EXPECT_EQ(workers_of(of), (std::set<std::string>{"w3", "w4", "w5"})) << partition;
+  EXPECT_EQ(world.model_named("m").problem, "");
+  world.worker_named("w5").online = false;
+  world.settle(world.show());
+  EXPECT_THAT(world.model_named("m").problem, HasSubstr("only workers with equal processors"));
+}
+
 TEST_F(ManagerReplicas, WhatIsMissingIsSaidAndAddedWhenAWorkerComes) {
   deploy(2, 200, 3, 2);
   EXPECT_THAT(world.model_named("m").problem, HasSubstr("2 of 3 replicas"));
