@@ -180,10 +180,9 @@ void ComputeThread::work_on(const Load& load) {
     const Needs needs = needs_of(**runner);
     const bool gains = (*runner)->gains_from_batches();
     Partition& partition = partitions_[load.serial] = {load, std::move(*runner), {}};
-    partition.load.arithmetic = partition.runner->arithmetic();
     partition.stages = partition.runner->image_stages();
     post_(Loaded{load.serial, needs.weights + needs.activations, stopwatch.microseconds(), needs,
-                 gains, partition.load.arithmetic});
+                 gains, partition.runner->arithmetic()});
   } catch (const std::bad_alloc&) {
     post_(LoadFailed{load.serial, "the system has no memory left for it"});
   }

@@ -149,7 +149,6 @@ struct Load {  // answered by Loaded or LoadFailed
   Serial serial = 0;
   protocol::AssignedPartition partition;
   std::int64_t image_bytes = 0;  // of memory, to decode an image in
-  std::string arithmetic = {};   // As in Loaded, if the partition has been loaded before.
 };
 struct Unload {
   Serial serial = 0;

@@ -9,8 +9,9 @@ namespace {
 
 // Sorting, comparing or quantising can turn a rounding error into a completely different output.
 bool is_discontinuous(const cnn::Graph& graph, const cnn::Node& node) {
-  constexpr std::array<std::string_view, 8> kSteps{"Ceil",  "Floor",  "Hardmax", "Mod",
-                                                   "Round", "Shrink", "Sign",    "ThresholdedRelu"};
+  constexpr std::array<std::string_view, 11> kSteps{
+      "Ceil",     "DynamicConv", "DynamicMatMul", "Floor", "Hardmax",        "Mod",
+      "Quantise", "Round",       "Shrink",        "Sign",  "ThresholdedRelu"};
   const auto is_float_or_absent = [&](const std::string& name) {
     return name.empty() || graph.value(name).type == cnn::DType::f32;
   };

@@ -58,8 +58,7 @@ Opened open_with(const Load& load, BundleCache& cache, engine::Engine& engine,
                  const engine::Packing& packing, BundleCache::Check check,
                  image::KeptImages* kept) {
   HYPS_TRY(const auto bundle, cache.make_bundle(load.serial, load.partition.files, check));
-  auto runner = open_bundle(bundle, load.partition.kind, engine, packing, load.image_bytes, kept,
-                            load.arithmetic);
+  auto runner = open_bundle(bundle, load.partition.kind, engine, packing, load.image_bytes, kept);
   BundleCache::remove_bundle(bundle);
   return runner;
 }

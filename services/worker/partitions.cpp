@@ -295,8 +295,7 @@ Effects Partitions::load(Partition& partition,
   }
   partition.state = PartitionState::loading;
   append(effects, retain());
-  effects.emplace_back(
-      Load{partition.serial, partition.assigned, image_bytes(), partition.arithmetic});
+  effects.emplace_back(Load{partition.serial, partition.assigned, image_bytes()});
   return effects;
 }
 

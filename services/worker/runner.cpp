@@ -191,13 +191,12 @@ class ReusingRunner final : public Runner {
 
 // The memory for decoding an image is a fixed share of the worker's, and so is that for --fast.
 Result<Network> open_network(const bundle::Bundle& bundle, engine::Engine& engine,
-                             const engine::Packing& packing, std::int64_t image_bytes,
-                             const std::string& arithmetic) {
+                             const engine::Packing& packing, std::int64_t image_bytes) {
   const auto& graph = std::get<cnn::Graph>(bundle.content);
   if (bundle.rounded) return open_fast_part(graph, *bundle.rounded, engine, packing);
-  if (bundle.fast && bundle.reading && fits_fast(graph, image_bytes)) {
+  if (bundle.fast && bundle.reading) {
     return open_fast(graph, *bundle.fast, *bundle.reading, bundle.reader, engine, image_bytes,
-                     arithmetic);
+                     packing);
   }
   HYPS_TRY(auto executable, engine.compile(graph, packing));
   return Network{std::move(executable)};
@@ -326,8 +325,7 @@ Result<std::vector<std::vector<Blob>>> Runner::run_many(
 Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
                                             const std::string& kind, engine::Engine& engine,
                                             const engine::Packing& packing,
-                                            std::int64_t image_bytes, image::KeptImages* kept,
-                                            const std::string& arithmetic) {
+                                            std::int64_t image_bytes, image::KeptImages* kept) {
   const bool packs_to_file = packing.ready != nullptr || !packing.file.empty();
   HYPS_TRY(auto bundle, bundle::read(dir, kind, packs_to_file));
   std::unique_ptr<Runner> runner;
@@ -340,7 +338,7 @@ Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
     runner = open_step(std::move(bundle.manifest), std::move(*step));
   } else {
     give_back_unused();  // The pages of the ONNX reader would add to the peak of compiling.
-    auto network = open_network(bundle, engine, packing, image_bytes, arithmetic);
+    auto network = open_network(bundle, engine, packing, image_bytes);
     if (!network) return network.error().about("bundle " + dir.string());
     network->numerics = numerics_of(std::get<cnn::Graph>(bundle.content), network->arithmetic);
     if (partition::kind_named(kind) == partition::Kind::region)

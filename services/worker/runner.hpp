@@ -52,13 +52,11 @@ class Runner {
 };
 
 // Opens a bundle; see bundle::read. `packing`: where packed weights are kept between processes;
-// `image_bytes`: of memory, to decode an image in. `kept` outlives the runner. `arithmetic` is
-// that of an earlier runner of this bundle, and spares measuring it again.
+// `image_bytes`: of memory, to decode an image in. `kept` outlives the runner.
 Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
                                             const std::string& kind, engine::Engine& engine,
                                             const engine::Packing& packing = {},
                                             std::int64_t image_bytes = image::kNoLimit,
-                                            image::KeptImages* kept = nullptr,
-                                            const std::string& arithmetic = {});
+                                            image::KeptImages* kept = nullptr);
 
 }  // namespace hyps::worker

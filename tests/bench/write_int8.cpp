@@ -1,4 +1,4 @@
-// Saves the network that `--fast --calibrate` makes, for accuracy.py and instructions.sh.
+// Saves the network that `--fast` makes, for fast.py, accuracy.py and instructions.sh.
 #include <fmt/format.h>
 
 #include "common/base/arguments/arguments.hpp"
@@ -8,26 +8,28 @@ namespace {
 
 using namespace hyps;
 
-Status write_int8(const cli::ModelFiles& files, const std::string& images, const std::string& out) {
-  HYPS_TRY(const cli::Model model, cli::load_model(files));
-  HYPS_TRY(const auto fast, cli::make_fast({true, {images}}, model));
-  if (!fast || !fast->int8) return invalid("there is no int8 network to write");
-  return onnx::save(*fast->int8, out, std::filesystem::path(out).filename().string() + ".bin");
+Status write_int8(const cli::ModelFiles& files, const cli::FastOptions& fast,
+                  const std::string& out) {
+  HYPS_TRY(cli::Model model, cli::load_model(files));
+  HYPS_CHECK(cli::make_fast(fast, model));
+  return onnx::save(model.graph, out, std::filesystem::path(out).filename().string() + ".bin");
 }
 
 }  // namespace
 
 // NOLINTNEXTLINE(bugprone-exception-escape): an exception should end this tool.
 int main(int argc, char** argv) {
-  const Arguments arguments("Quantises a model as `hyps deploy --fast --calibrate` does");
+  const Arguments arguments("Quantises a model as `hyps deploy --fast` does");
   cli::ModelFiles files;
-  std::string images;
+  files.is_fast = true;
+  cli::FastOptions fast{true, {}};
   std::string out;
   arguments.option("model", &files.model, "MODEL.onnx").required();
-  arguments.option("images", &images, "A folder of images, or a video").required();
   arguments.option("out", &out, "The ONNX file to write").required();
+  arguments.option("--calibrate", &fast.calibrate, "A folder of images, or a video");
+  arguments.option("--input", &files.inputs, "The input's shape");
   if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;
-  const Status status = write_int8(files, images, out);
+  const Status status = write_int8(files, fast, out);
   if (!status) fmt::print(stderr, "{}\n", status.error().message);
   return status ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -89,9 +89,32 @@ class Stream(unittest.TestCase):
         self.stream_until(lambda: len(voters()) == 5)
         self.receive(IN_FLIGHT)
 
-    def test_fast_rounds_the_feature_maps(self):
-        self.deploy(2, "40M", "--fast")
+    def test_fast_quantises_a_split_model(self):
+        self.deploy(3, "40M", "--fast", network="resnet50")
         self.publish(1)
-        self.assertTrue(0 < self.error_of(self.results.next()) < 2e-3)
-        for row in self.site.json("get", "partitions")["partitions"]:
+        self.assertTrue(0 < self.error_of(self.results.next()) < 0.03)
+        rows = self.site.json("get", "partitions")["partitions"]
+        self.assertGreater(len({row["partition"] for row in rows}), 3)
+        for row in rows:
             self.assertEqual("arithmetic" in row, row["kind"] == "vertical", row)
+
+    def test_a_model_that_fits_in_int8_is_copied_instead_of_split(self):
+        self.deploy(2, "40M")
+        self.assertGreater(self.site.json("describe", "model", "net")["partitions"], 3)
+        self.site.hyps("deploy", "net.onnx", "--fast")
+        self.assertEqual(self.site.json("describe", "model", "net")["partitions"], 3)
+        eventually(lambda: self.holders()["v01"] == {"w1", "w2"})
+
+    def test_only_like_workers_vote_on_a_fast_model(self):
+        self.deploy(3, "100M", "--fast", "--replicas", "3")
+        site = self.site
+        site.service("worker", "odd", ("env", "HYPS_ENGINE=xnnpack", "ONEDNN_MAX_CPU_ISA=SSE41"),
+                     zone="safe", memory="200M", threads=1, cache_dir="odd")
+        eventually(lambda: status(site)["workers_online"] == 4)
+        site.kill("w1")
+        self.publish(IN_FLIGHT)
+        errors = {self.error_of(self.results.next()) for _ in range(IN_FLIGHT)}
+        self.assertEqual(len(errors), 1)
+        for verdict in site.json("get", "votes")["verdicts"]:
+            self.assertEqual(("odd" in verdict["agree"], verdict["differ"]), (False, []))
+        eventually(lambda: "equal processors" in site.json("describe", "model", "net")["problem"])

@@ -80,7 +80,8 @@ class Update(unittest.TestCase):
         before = self.options("shapes")
         self.assertIn("keeping --keep newest --quorum 2 --replicas 2 --short-results;",
                       self.deploy(file))
-        self.assertIn("cannot be combined with replicas", self.deploy(file, "--fast", code=4))
+        self.assertIn("cannot be combined with replicas",
+                      self.deploy(file, "--precision", "fp16", code=4))
         self.assertIn("not 'fats'", self.deploy(file, "--unset", "fats", code=4))
         self.assertIn("both", self.deploy(file, "--fast", "--unset", "fast", code=4))
         self.assertEqual(self.options("shapes"), before)

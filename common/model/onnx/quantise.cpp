@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "common/model/cnn/fp16.hpp"
+#include "common/model/cnn/operator.hpp"
 #include "common/model/cnn/weight_scales.hpp"
 #include "common/model/onnx/integer_arithmetic.hpp"
 
@@ -35,41 +36,18 @@ bool keeps_8_bits(const cnn::Node& node) {
   return kOperators.contains(node.op);
 }
 
-cnn::Quantiser quantiser_for(const ValueRange& range) {
+cnn::Quantiser quantiser_for(const cnn::ValueRange& range) {
   const float low = std::min(range.low, 0.0F);
   const float scale = std::max(std::max(range.high, 0.0F) - low, 1e-6F) / 255;
   return {scale, cnn::Quantiser::kLowest + static_cast<int>(std::lround(-low / scale))};
-}
-
-// Below this value, the activation that reads `value` is practically constant.
-float lowest_useful(const cnn::Graph& graph, const std::string& value) {
-  std::multiset<std::string> readers;
-  for (const cnn::Node& node : graph.nodes) {
-    if (std::ranges::count(node.inputs, value) > 0) readers.insert(node.op);
-  }
-  if (std::ranges::count(graph.outputs, value, &cnn::Value::name) > 0) return -INFINITY;
-  if (readers == std::multiset<std::string>{"Relu"}) return 0;
-  if (readers == std::multiset<std::string>{"HardSwish"}) return -3;
-  return readers == std::multiset<std::string>{"Mul", "Sigmoid"} ? -7 : -INFINITY;
-}
-
-// One scale for each output channel.
-cnn::Tensor scales_of(const cnn::Tensor& weights) {
-  const auto channels = static_cast<std::size_t>(weights.shape[0]);
-  const std::size_t depth = weights.f32().size() / channels;
-  std::vector<float> scales(channels, 1e-20F);
-  for (std::size_t i = 0; i < weights.f32().size(); ++i) {
-    scales[i / depth] = std::max(scales[i / depth], std::abs(weights.f32()[i]) / INT8_MAX);
-  }
-  return cnn::Tensor::floats({weights.shape[0], 1, 1, 1}, std::move(scales));
 }
 
 // Marks each value that is to be rounded with a Clip, as the importer does for a QDQ model.
 class RoundingMarker {
  public:
   RoundingMarker(const cnn::Graph& graph, const ValueRanges& ranges,
-                 const std::set<std::string>& layers)
-      : graph_(graph), ranges_(ranges), layers_(layers), marked_(graph) {
+                 const std::set<std::string>& layers, const cnn::InputMeans& means)
+      : graph_(graph), ranges_(ranges), layers_(layers), means_(means), marked_(graph) {
     marked_.nodes.clear();
     for (const cnn::Node& node : graph.nodes) {
       if (layers.contains(node.name)) layer_inputs_.insert(node.inputs[0]);
@@ -80,6 +58,7 @@ class RoundingMarker {
     for (const cnn::Node& node : graph_.nodes) add(node);
     HYPS_TRY(cnn::Graph graph, with_integer_arithmetic(marked_, rounded_, Rounding::all));
     std::erase_if(graph.weights, [](const auto& one) { return cnn::is_scales_name(one.first); });
+    graph.adapts = graph_.adapts;
     HYPS_CHECK(cnn::infer_shapes(graph));
     HYPS_CHECK(cnn::fold_constants(graph));
     return graph;
@@ -108,10 +87,43 @@ class RoundingMarker {
     }
   }
 
+  // Gives the layer weights that are multiples of one scale for each output channel.
+  void round_weights(cnn::Node& node) {
+    const cnn::Tensor exact = cnn::to_fp32(graph_.weights.at(node.inputs[1]));
+    const cnn::Shape& shape = exact.shape;
+    const auto outputs = static_cast<std::size_t>(shape[0]);
+    const auto inputs = static_cast<std::size_t>(shape[1]);
+    const auto taps = static_cast<std::size_t>(shape[2] * shape[3]);
+    const auto channels = static_cast<std::size_t>(graph_.value(node.inputs[0]).shape[1]);
+    const auto means =
+        means_.contains(node.name) ? means_.at(node.name) : std::vector<float>(channels);
+    std::vector<float> biases(outputs);
+    node.inputs.resize(3);
+    if (!node.inputs[2].empty())
+      std::ranges::copy(graph_.weights.at(node.inputs[2]).f32(), biases.begin());
+    std::vector<std::int8_t> levels(inputs * taps);
+    std::vector<float> rounded;
+    rounded.reserve(exact.f32().size());
+    std::vector<float> scales(outputs);
+    for (std::size_t m = 0; m < outputs; ++m) {
+      const auto filter = exact.f32().subspan(m * levels.size(), levels.size());
+      const std::size_t group = m * (channels / inputs) / outputs;
+      scales[m] = cnn::round_filter(filter, taps, /*limits_pairs=*/channels == inputs, levels);
+      biases[m] += cnn::lost_by_rounding(filter, levels, scales[m],
+                                         std::span(means).subspan(group * inputs, inputs));
+      for (const std::int8_t level : levels)
+        rounded.push_back(static_cast<float>(level) * scales[m]);
+    }
+    node.inputs[1] = unused_name(node.name + "/rounded weights");
+    node.inputs[2] = unused_name(node.name + "/corrected biases");
+    marked_.weights[node.inputs[1]] = cnn::Tensor::floats(shape, std::move(rounded));
+    marked_.weights[node.inputs[2]] = cnn::Tensor::floats({shape[0]}, std::move(biases));
+    marked_.weights[cnn::scales_name(node.inputs[1])] =
+        cnn::Tensor::floats({shape[0], 1, 1, 1}, std::move(scales));
+  }
+
   void prepare_layer(cnn::Node& node) {
-    cnn::Tensor& weights = marked_.weights.at(node.inputs[1]);
-    weights = cnn::to_fp32(weights);
-    marked_.weights[cnn::scales_name(node.inputs[1])] = scales_of(weights);
+    round_weights(node);
     const std::string input = node.inputs[0];
     if (small_.contains(input)) return;
     // Other readers of a float map keep its precision.
@@ -120,9 +132,7 @@ class RoundingMarker {
   }
 
   void mark(const std::string& from, const std::string& to, const std::string& measured) {
-    ValueRange range = ranges_.at(measured);
-    if (to == measured) range.low = std::max(range.low, lowest_useful(graph_, measured));
-    rounded_[to] = quantiser_for(range);
+    rounded_[to] = quantiser_for(ranges_.at(measured));
     marked_.nodes.push_back({"Clip", to + "/round", {from}, {to}, {}});
   }
 
@@ -134,6 +144,7 @@ class RoundingMarker {
   const cnn::Graph& graph_;
   const ValueRanges& ranges_;
   const std::set<std::string>& layers_;
+  const cnn::InputMeans& means_;
   cnn::Graph marked_;
   std::set<std::string> layer_inputs_;
   std::set<std::string> small_;  // The maps that have 8 bits per element.
@@ -163,9 +174,28 @@ std::vector<cnn::Value> values_to_calibrate(const cnn::Graph& graph) {
   return values;
 }
 
+cnn::ValueRange useful_range(const cnn::Graph& graph, const std::string& value) {
+  cnn::ValueRange range{-INFINITY, INFINITY};
+  if (std::ranges::count(graph.outputs, value, &cnn::Value::name) > 0) return range;
+  std::multiset<std::string> readers;
+  cnn::Kernel kernel;
+  for (const cnn::Node& node : graph.nodes) {
+    if (std::ranges::count(node.inputs, value) == 0) continue;
+    readers.insert(node.op);
+    kernel = cnn::acting_operator(graph, node)->kernel(cnn::context_of(graph, node));
+  }
+  const auto* clip = std::get_if<cnn::UnaryKernel>(&kernel);
+  if (readers == std::multiset<std::string>{"Clip"} && clip != nullptr)
+    return {clip->alpha, clip->beta};
+  if (readers == std::multiset<std::string>{"Relu"}) range.low = 0;
+  if (readers == std::multiset<std::string>{"HardSwish"}) range.low = -3;
+  if (readers == std::multiset<std::string>{"Mul", "Sigmoid"}) range.low = -7;
+  return range;
+}
+
 Result<cnn::Graph> quantise(const cnn::Graph& graph, const ValueRanges& ranges,
-                            const std::set<std::string>& layers) {
-  return RoundingMarker(graph, ranges, layers).run();
+                            const std::set<std::string>& layers, const cnn::InputMeans& means) {
+  return RoundingMarker(graph, ranges, layers, means).run();
 }
 
 }  // namespace hyps::onnx

@@ -11,7 +11,8 @@ namespace hyps::bundle {
 
 struct Fast {
   int stride = 0;  // The input may shrink in steps of this many pixels. 0 keeps its shape.
-  std::optional<cnn::Graph> int8 = {};  // The network, quantised and tested by the client.
+  // Releases up to 0.7.0 stored a calibrated network beside the float one, for which they planned.
+  std::optional<cnn::Graph> int8 = {};
 };
 
 // Writes the quantised network, if there is one, and enters the rest into `spec`.

@@ -219,7 +219,7 @@ Status write_pipeline(const Pipeline& pipeline, const partition::Plan& plan,
     HYPS_TRY(Manifest manifest, begin_bundle(plan, part, dir));
     if (part.kind == partition::Kind::region) {
       const Stage& stage = pipeline.stages[i / 2];
-      // Replicas of the first model compute a second one exactly, so that they can be compared.
+      // Replicas use one shape and no fp16, so that they can be compared.
       const Role role = part.replication.replicas == 1 ? Role::runs_fast : Role::reports;
       HYPS_CHECK(write_network(stage, first_settings.upright, role, manifest, dir));
     } else {

@@ -104,6 +104,7 @@ std::map<std::string, LevelCode> level_codes(const cnn::Graph& graph) {
 
 void send_levels(const cnn::Graph& graph, Plan& plan) {
   auto codes = level_codes(graph);
+  if (graph.adapts) codes.clear();  // No level stands for the filler of a canvas.
   for (Partition& partition : plan.partitions) {
     partition = with_float_maps(graph, std::move(partition));
     if (partition.replication.replicas > 1) codes.clear();

@@ -83,22 +83,18 @@ Status check_with_pipeline(const DeployOptions& options, const Model& model) {
   return check_pipeline_options(options.pipeline, model);
 }
 
-Status add_fast_files(Client& client, const FastOptions& options, const Model& model,
-                      const std::filesystem::path& scratch, Deployment& deployment) {
+Status apply_fast(Client& client, const FastOptions& options, Model& model,
+                  protocol::ModelSpec& spec) {
   HYPS_TRY(const auto fast, make_fast(options, model, [&](const std::string& camera) {
              return record_camera(client, camera);
            }));
   if (!fast) return {};
-  const std::filesystem::path folder = scratch / "fast";
-  std::error_code error;  // Writing reports it.
-  std::filesystem::create_directory(folder, error);
-  HYPS_CHECK(bundle::write_fast(*fast, folder, deployment.spec));
-  const std::set<std::filesystem::path> written(std::filesystem::directory_iterator(folder), {});
-  for (const auto& file : written) deployment.more_files.emplace_back(file, file.filename());
+  spec.fast = true;
+  spec.stride = fast->stride;
+  model.separates_weights = gains_from_separate_weights(model.graph);
   return {};
 }
 
-// A worker with too little memory ignores --fast.
 void print_arithmetic(Client& client, const std::string& name, const std::string& plan) {
   const auto reply = reply::list<reply::Copy>(client, name);
   if (!reply) return;
@@ -111,14 +107,8 @@ void print_arithmetic(Client& client, const std::string& name, const std::string
     workers[part.arithmetic].insert(printable(part.worker));
   }
   for (const auto& [arithmetic, names] : workers) {
-    if (!arithmetic.empty()) {
-      fmt::print(stderr, "{} on {}\n", printable(arithmetic), fmt::join(names, ", "));
-    } else if (workers.size() == 1) {
-      fmt::print(stderr,
-                 "--fast has no effect on {}. It needs a worker with eight times the weights in "
-                 "memory\n",
-                 fmt::join(names, ", "));
-    }
+    if (arithmetic.empty()) continue;
+    fmt::print(stderr, "{} on {}\n", printable(arithmetic), fmt::join(names, ", "));
   }
 }
 
@@ -185,8 +175,12 @@ void print_advice(Client& client) {
 Result<std::string> check_options(const DeployOptions& options, const Model& model) {
   HYPS_CHECK(check_no_payload(model));
   HYPS_CHECK(check_fast(options.fast, model));
+  if (options.fast.is_on && !options.known.empty()) {
+    return invalid(
+        "--fast cannot be combined with --known, because int8 results differ between processors; "
+        "use --replicas instead");
+  }
   if (options.spec.replicas > 1 || !options.known.empty()) {
-    if (options.fast.is_on) return cannot_be_verified("--fast");
     const std::string& precision = options.files.precision;
     if (precision != "fp32") return cannot_be_verified("--precision " + precision);
   }
@@ -341,7 +335,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
     if (options.spec.replicas == 1) warn_of_unused_replicas(*client, second_models.back());
   }
   if (model.reader.detector) keep_default_detector(*client, name, second_models);
-  HYPS_CHECK(add_fast_files(*client, options.fast, model, scratch.path(), deployment));
+  HYPS_CHECK(apply_fast(*client, options.fast, model, deployment.spec));
   deployment.origin = origin_of(options, deployment.spec);
   HYPS_CHECK(send_deployment(*client, model, deployment, scratch.path()));
   if (options.no_wait) {

@@ -67,7 +67,9 @@ Result<Files> files_of_original(const Model& model, const std::filesystem::path&
 // Writes the rewritten model, so that the manager sees the rounded weights and the new input size.
 Result<Files> files_of_rewritten(const Model& model, const std::filesystem::path& scratch) {
   std::filesystem::path file = scratch / "model.onnx";
-  if (model.file == file && model.separates_weights) file.replace_filename("separate.onnx");
+  // With half weights, that file exists already, but as it was before --fast.
+  if (model.file == file && (model.separates_weights || model.is_fast))
+    file.replace_filename("rewritten.onnx");
   if (model.file != file) {
     HYPS_CHECK(
         onnx::save(model.graph, file, "weights.bin",

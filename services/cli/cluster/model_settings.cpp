@@ -58,11 +58,11 @@ SettingTable input_settings(ModelFiles& files, const std::string& what) {
 
 SettingTable settings_of(FastOptions& fast) {
   return {
-      Setting("fast", &fast.is_on, "Give each image the smallest input shape that holds it, and "
-              "use the fastest arithmetic that passes an accuracy test. Results then differ "
-              "slightly between processors"),
-      Setting("calibrate", &fast.calibrate, "With --fast, also offer int8, calibrated and tested "
-              "on this folder of images or video. deploy also takes a camera", kPath)};
+      Setting("fast", &fast.is_on, "Compute in int8 where that passes an accuracy test, and give "
+              "each image the smallest input shape that holds it. Results then differ slightly "
+              "between processors"),
+      Setting("calibrate", &fast.calibrate, "With --fast, keep feature maps in int8 too, "
+              "calibrated and tested on this folder of images or video. deploy also takes a camera", kPath)};
 }
 
 SettingTable settings_of(PipelineOptions& pipeline) {

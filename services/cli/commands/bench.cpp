@@ -74,19 +74,18 @@ cnn::Tensor random_tensor(const cnn::Value& input) {
 }
 
 // The network as a worker would compute a camera's 16:9 frames with --fast.
-Result<cnn::Graph> fast_graph(const Model& model, const FastOptions& options,
-                              engine::Engine& engine) {
+Result<cnn::Graph> fast_graph(Model model, const FastOptions& options, engine::Engine& engine) {
   HYPS_TRY(const auto fast, make_fast(options, model));
   if (!fast) return model.graph;
-  HYPS_TRY(const worker::Arithmetic arithmetic,
-           worker::fastest_arithmetic(model.graph, *fast, model.preprocess, engine));
+  model.graph.precision = worker::fastest_precision(model.graph, model.preprocess, engine);
   const cnn::Shape& largest = model.graph.inputs[0].shape;
   const cnn::Shape shape = fast->stride > 0
                                ? worker::InputShapes(largest, fast->stride, 1).smallest_for(16, 9)
                                : largest;
-  fmt::print(stderr, "{}: {} at {}\n", model.name, arithmetic.name, cnn::to_string(shape));
-  if (shape == largest) return arithmetic.graph;
-  return cnn::with_input_size(arithmetic.graph, shape[2], shape[3]);
+  fmt::print(stderr, "{}: {} at {}\n", model.name, worker::arithmetic_name(model.graph),
+             cnn::to_string(shape));
+  if (shape == largest) return model.graph;
+  return cnn::with_input_size(model.graph, shape[2], shape[3]);
 }
 
 Result<cnn::Graph> graph_of(const std::string& model, const BenchOptions& options,
@@ -95,6 +94,7 @@ Result<cnn::Graph> graph_of(const std::string& model, const BenchOptions& option
   const auto names = zoo::names();
   if (std::ranges::find(names, model) == names.end()) {
     files.model = model;
+    files.is_fast = options.fast.is_on;
     HYPS_TRY(const Model loaded, load_model(files));
     warn_of_unused_windows(loaded);
     HYPS_CHECK(check_no_payload(loaded));

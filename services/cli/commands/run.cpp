@@ -99,7 +99,7 @@ Result<FolderResult> run_fast(const Model& model, const bundle::Fast& fast, int 
 }
 
 Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine) {
-  HYPS_TRY(const Model model, load_model(options.files));
+  HYPS_TRY(Model model, load_model(options.files));
   if (model.payload.empty()) return nothing_to_run_on();
   warn_of_missing_fp16(model.graph, engine);
   HYPS_TRY(const auto fast, make_fast(options.fast, model));

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include "common/base/printable.hpp"
-#include "common/model/cnn/fp16.hpp"
-#include "services/cli/models/calibration.hpp"
+#include "common/model/cnn/dynamic_layers.hpp"
 #include "services/cli/models/frames.hpp"
 #include "services/cli/models/other_size.hpp"
 #include "services/cli/models/pictures.hpp"
+#include "services/cli/models/quantisation.hpp"
 #include "services/worker/fast/input_shapes.hpp"
 
 namespace hyps::cli {
@@ -95,28 +95,21 @@ Status check_fast(const FastOptions& options, const Model& model) {
   return invalid("--fast needs a model whose only input is an image; omit it");
 }
 
-Result<std::optional<bundle::Fast>> make_fast(const FastOptions& options, const Model& given,
+Result<std::optional<bundle::Fast>> make_fast(const FastOptions& options, Model& model,
                                               const CameraFrames& camera_frames) {
-  HYPS_CHECK(check_fast(options, given));
+  HYPS_CHECK(check_fast(options, model));
   if (!options.is_on) return std::optional<bundle::Fast>();
-  Model model = given;
+  HYPS_TRY(const auto images, calibration_images(options, camera_frames));
+  auto quantised = quantise(model, images, *engine::make_onednn_engine(0));
+  if (!quantised) return quantised.error().about(images.empty() ? "--fast" : "--calibrate");
+  fmt::print(stderr, "{}\n", quantised->report);
+  model.graph = std::move(quantised->graph);
+  model.is_rewritten |= cnn::has_int8_layers(model.graph);
   bundle::Fast fast;
-  if (!options.calibrate.empty()) {
-    for (auto& [name, weight] : model.graph.weights) weight = cnn::to_fp32(weight);
-    HYPS_TRY(const auto images, calibration_images(options, camera_frames));
-    auto calibrated = calibrate(model, images, *engine::make_onednn_engine(0));
-    if (!calibrated) return calibrated.error().about("--calibrate");
-    fmt::print(stderr, "{}\n", calibrated->report);
-    fast.int8 = std::move(calibrated->int8);
-  }
-  auto stride = stride_of(model);
-  if (stride && fast.int8) {
-    model.graph = *fast.int8;
-    stride = stride_of(model);
-  }
+  const auto stride = stride_of(model);
   if (stride) {
     fast.stride = *stride;
-  } else {
+  } else if (model.reader.detector && !model.graph.adapts) {
     fmt::print(stderr, "--fast keeps the input's shape, because {}\n", stride.error().message);
   }
   return std::optional(std::move(fast));

@@ -21,9 +21,9 @@ using CameraFrames = std::function<Result<std::vector<Blob>>(const std::string& 
 Result<std::vector<Blob>> calibration_images(const FastOptions& options,
                                              const CameraFrames& camera_frames);
 
-// Finds the shapes that the model allows, quantises it, and prints what came of both. The result
-// is empty without --fast.
-Result<std::optional<bundle::Fast>> make_fast(const FastOptions& options, const Model& model,
+// Quantises the model's graph, finds the shapes that it allows, and prints what came of both. The
+// result is empty without --fast.
+Result<std::optional<bundle::Fast>> make_fast(const FastOptions& options, Model& model,
                                               const CameraFrames& camera_frames = {});
 
 }  // namespace hyps::cli

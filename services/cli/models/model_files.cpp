@@ -201,13 +201,13 @@ Result<Model> load_network(const ModelFiles& files) {
       return built.error().about(files.model);
   }
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
-  if (files.precision == "int8") model.rounding = onnx::Rounding::all;
+  if (files.precision == "int8" || files.is_fast) model.rounding = onnx::Rounding::all;
   if (files.widens_int8) model.int8 = onnx::Int8Weights::widened;
   model.is_fast = files.is_fast;
   HYPS_TRY(model.graph, load_graph(model, files.as_sent));
   HYPS_CHECK(fill_size_inputs(model));
   model.is_rewritten |= keeps_int8_weights(model);
-  if (model.rounding == onnx::Rounding::all) {
+  if (files.precision == "int8") {
     if (std::ranges::count(model.graph.nodes, "IntegerConv", &cnn::Node::op) == 0) {
       return invalid(
           "--precision int8 needs layers with quantised inputs, weights and results; "

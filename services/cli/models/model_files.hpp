@@ -29,7 +29,7 @@ struct ModelFiles {
   std::string weights = "full";     // or "half"
   std::string precision = "fp32";   // or "fp16" or "int8"
   bool as_sent = false;             // what an input's shape leaves open is as in what to run on
-  bool is_fast = false;             // JPEGs may be decoded at a reduced size.
+  bool is_fast = false;      // JPEGs may be decoded at a reduced size, and all levels are rounded.
   bool widens_int8 = false;  // The plans that releases before 0.5.0 have stored are for that graph.
 
   // Every file that loading the model may read, in addition to `more`.

@@ -26,17 +26,8 @@ Status check_memory(const char* what, std::int64_t bytes) {
       what, format_bytes(bytes), format_bytes(static_cast<std::int64_t>(limit))));
 }
 
-Result<partition::Plan> frugal_plan(const Model& model) {
-  for (const char* memory : {"48M", "96M", "192M", "384M"}) {
-    CutOptions cut;
-    cut.memory = memory;
-    if (auto plan = plan_with(model, cut)) return plan;
-  }
-  return plan_with(model, {});
-}
-
 Status run_once(const Model& model, const image::Ingested& input) {
-  HYPS_TRY(const partition::Plan plan, frugal_plan(model));
+  HYPS_TRY(const partition::Plan plan, frugal_plan(model.graph));
   for (const partition::Partition& part : plan.partitions) {
     HYPS_CHECK(check_memory("its feature maps", part.activation_bytes));
   }
@@ -47,6 +38,18 @@ Status run_once(const Model& model, const image::Ingested& input) {
 }
 
 }  // namespace
+
+Result<partition::Plan> frugal_plan(const cnn::Graph& graph) {
+  Model model;
+  model.name = "model";
+  model.graph = graph;
+  for (const char* memory : {"48M", "96M", "192M", "384M"}) {
+    CutOptions cut;
+    cut.memory = memory;
+    if (auto plan = plan_with(model, cut)) return plan;
+  }
+  return plan_with(model, {});
+}
 
 Status smoke_test(const Model& model) {
   const auto& inputs = model.graph.inputs;

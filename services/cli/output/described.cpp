@@ -125,7 +125,7 @@ std::string page_of(const reply::ModelDetails& model) {
   page += fact("objective", model.objective);
   page += fact("precision",
                fmt::format("{}, with {} weights",
-                           model.fast ? "the fastest that is accurate (--fast)" : model.precision,
+                           model.fast ? "int8 where it is accurate (--fast)" : model.precision,
                            model.weights == "half" ? "fp16" : "unchanged"));
   page += fact("keep", model.keep == "newest" ? "only the newest waiting image of each source"
                                               : "all images");

@@ -5,6 +5,8 @@
 
 #include "common/model/cnn/input_size.hpp"
 #include "common/vision/image/region.hpp"
+#include "services/worker/fast/features.hpp"
+#include "services/worker/fast/part.hpp"
 
 namespace hyps::worker {
 namespace {
@@ -119,20 +121,21 @@ Result<std::string> ImageStages::report(const std::vector<cnn::Tensor>& tensors,
   return answer::report(outputs_like(tensors), tensors, reader_, top, placement);
 }
 
-bool fits_fast(const cnn::Graph& network, std::int64_t spare_bytes) {
-  return affordable_shapes(network, spare_bytes) >= 1;
-}
-
 Result<Network> open_fast(const cnn::Graph& network, const bundle::Fast& fast,
                           const image::Preprocess& settings, const answer::Reader& reader,
                           engine::Engine& engine, std::int64_t spare_bytes,
-                          const std::string& chosen) {
-  HYPS_TRY(Arithmetic arithmetic, fastest_arithmetic(network, fast, settings, engine, chosen));
-  const auto limit = static_cast<std::size_t>(std::clamp<std::int64_t>(
-      affordable_shapes(network, spare_bytes), 1, fast.stride > 0 ? kMaxShapes : 1));
-  auto executable = std::make_unique<ShapedExecutable>(std::move(arithmetic.graph), engine, limit);
+                          const engine::Packing& packing) {
+  cnn::Graph graph = fast.int8.value_or(network);
+  const std::int64_t shapes = std::min(affordable_shapes(graph, spare_bytes), kMaxShapes);
+  const bool may_use_fp16 = engine.has_fp16() && !last_convolutions(graph).empty();
+  if (shapes < 1 || (fast.stride == 0 && !may_use_fp16))
+    return open_fast_part(std::move(graph), {}, engine, packing);
+  graph.precision = fastest_precision(graph, settings, engine);
+  std::string arithmetic = arithmetic_name(graph);
+  const auto limit = static_cast<std::size_t>(fast.stride > 0 ? shapes : 1);
+  auto executable = std::make_unique<ShapedExecutable>(std::move(graph), engine, limit);
   HYPS_CHECK(executable->measure_footprint());
-  Network opened{std::move(executable), std::move(arithmetic.name)};
+  Network opened{std::move(executable), std::move(arithmetic)};
   if (fast.stride > 0) {
     opened.stages = std::make_shared<ImageStages>(
         network, InputShapes(network.inputs[0].shape, fast.stride, limit), settings, reader);

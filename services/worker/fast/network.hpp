@@ -3,6 +3,7 @@
 
 #include <mutex>
 
+#include "common/plan/bundle/fast.hpp"
 #include "common/vision/answer/answer.hpp"
 #include "services/worker/fast/arithmetic.hpp"
 #include "services/worker/fast/input_shapes.hpp"
@@ -39,13 +40,11 @@ struct Network {
   std::string numerics = {};                 // As in protocol::TaskDone, without the shape.
 };
 
-// Whether a worker can spare the memory. Otherwise it computes as without --fast, which can stream.
-bool fits_fast(const cnn::Graph& network, std::int64_t spare_bytes);
-
-// `chosen` is as for fastest_arithmetic(). The engine must outlive the result.
+// For an uncut network. If the spare memory does not hold the weights for its shapes, it runs as a
+// partition does, which can stream them. The engine must outlive the result.
 Result<Network> open_fast(const cnn::Graph& network, const bundle::Fast& fast,
                           const image::Preprocess& settings, const answer::Reader& reader,
                           engine::Engine& engine, std::int64_t spare_bytes = image::kNoLimit,
-                          const std::string& chosen = {});
+                          const engine::Packing& packing = {});
 
 }  // namespace hyps::worker

@@ -115,10 +115,13 @@ Result<Network> open_fast_part(cnn::Graph graph, const std::vector<std::string>&
     HYPS_TRY(const engine::Packing second, packing_for_fp16(packing));
     HYPS_TRY(ExecutablePtr half, engine.compile(graph, second));
     if (agree_on_noise(graph, *half, *full))
-      return Network{std::make_unique<FastPart>(std::move(half), std::move(full), indices), "fp16"};
+      return Network{std::make_unique<FastPart>(std::move(half), std::move(full), indices),
+                     arithmetic_name(graph)};
     full->keep_weights(SIZE_MAX);
+    graph.precision = cnn::Precision::fp32;
   }
-  return Network{std::make_unique<FastPart>(std::move(full), nullptr, indices), "fp32"};
+  return Network{std::make_unique<FastPart>(std::move(full), nullptr, indices),
+                 arithmetic_name(graph)};
 }
 
 }  // namespace hyps::worker

@@ -159,10 +159,11 @@ TEST_F(SpeedOptions, FastGivesEachImageItsOwnShapeAndSaysWhatTheWorkersChose) {
   ASSERT_NO_FATAL_FAILURE(start_with("onednn"));
   const Outcome deployed = hyps({"deploy", model, "--fast", "--calibrate", photo});
   ASSERT_EQ(deployed.code, 0) << deployed.errors;
-  EXPECT_THAT(deployed.errors, HasSubstr("the model stays in float"));
-  EXPECT_THAT(deployed.errors, HasSubstr("fp32 on "));
+  EXPECT_THAT(deployed.errors, HasSubstr("calibration needs 30"));
+  EXPECT_THAT(deployed.errors, HasSubstr("agree with fp32 by 9"));
+  EXPECT_THAT(deployed.errors, HasSubstr("int8 on "));
   EXPECT_THAT(hyps({"describe", "model", "yolox_nano"}).output, HasSubstr("ARITHMETIC"));
-  EXPECT_THAT(hyps({"get", "workers", "-o", "json"}).output, Not(HasSubstr("fp32")));
+  EXPECT_THAT(hyps({"get", "workers", "-o", "json"}).output, Not(HasSubstr("int8")));
   EXPECT_THAT(hyps({"export"}).output, HasSubstr("fast: true"));
 
   const auto result = json_of(hyps({"infer", photo, "-o", "json"}));
@@ -199,7 +200,7 @@ TEST_F(SpeedOptions, FastQuantisesAModelAndRefusesWhatNeedsExactResults) {
     options.insert(options.begin(), {"deploy", shapes_, "--fast"});
     return hyps(options).errors;
   };
-  EXPECT_THAT(errors_with({"--replicas", "2"}), HasSubstr("would be accused"));
+  EXPECT_THAT(errors_with({"--known", star_}), HasSubstr("use --replicas instead"));
   EXPECT_THAT(errors_with({"--strategy", "stages"}), HasSubstr("runs the whole network"));
   EXPECT_THAT(errors_with({"--calibrate", "nothing"}),
               HasSubstr("no such folder, video or camera"));
@@ -217,8 +218,9 @@ TEST_F(SpeedOptions, FastQuantisesAModelAndRefusesWhatNeedsExactResults) {
   const std::string report = errors_with({"--calibrate", folder});
   EXPECT_THAT(report, HasSubstr("broken.jpg is skipped"));
   EXPECT_THAT(report, HasSubstr("30 objects in 30 test images agree with fp32"));
-  EXPECT_THAT(report, HasSubstr("keeps the input's shape"));
-  EXPECT_THAT(hyps({"describe", "model", "shapes", "-o", "json"}).output, HasSubstr("fast.onnx"));
+  EXPECT_THAT(report, HasSubstr("int8 on "));
+  EXPECT_EQ(json_of(hyps({"infer", star_, "-o", "json"})).at("top").at(0).at("label"), "star");
+  EXPECT_THAT(errors_with({"--weights", "half"}), HasSubstr("int8 on "));
   EXPECT_EQ(json_of(hyps({"infer", star_, "-o", "json"})).at("top").at(0).at("label"), "star");
 }
 

@@ -90,10 +90,23 @@ class Fast : public ::testing::Test {
     }
     return onnx::quantise(graph_, ranges, layers).value();
   }
-  Network open(const bundle::Fast& fast, const std::string& chosen = {}) {
+  Network open(const bundle::Fast& fast, std::int64_t spare_bytes = image::kNoLimit) {
     image::Preprocess settings;
     settings.resize = image::Preprocess::Resize::letterbox;
-    return open_fast(graph_, fast, settings, {}, *engine_, image::kNoLimit, chosen).value();
+    return open_fast(graph_, fast, settings, {}, *engine_, spare_bytes).value();
+  }
+  // Calls `test` with the network in each arithmetic that this machine has.
+  void for_each_arithmetic(const cnn::Graph& int8,
+                           const std::function<void(const Network&)>& test) {
+    for (const auto kernels : {engine::Kernels::onednn, engine::Kernels::xnnpack}) {
+      engine_ = engine::make_onednn_engine(1, kernels);
+      const Network floats = open({32});
+      EXPECT_EQ(floats.arithmetic, engine_->has_fp16() ? "fp16" : "fp32");
+      test(floats);
+      const Network stored = open({32, int8});
+      EXPECT_EQ(stored.arithmetic, engine_->has_fp16() ? "int8+fp16" : "int8");
+      test(stored);
+    }
   }
 
   cnn::Graph graph_ = block();
@@ -118,35 +131,29 @@ TEST_F(Fast, AnyChoiceOfLayersCanBeQuantised) {
 }
 
 TEST_F(Fast, TheSelfCheckCoversEachArithmetic) {
-  const bundle::Fast fast{32, quantised(onnx::quantisable_layers(graph_))};
-  for (const std::string name : {"fp32", "int8", "fp16", "int8+fp16"}) {
-    if (name.ends_with("fp16") && !engine_->has_fp16()) continue;
+  for_each_arithmetic(quantised({"stem", "inner", "mix"}), [&](const Network& network) {
     const int harmful =
-        count_harmful_flips(*open(fast, name).executable, input_of(graph_.inputs[0].shape), 200);
-    std::cout << name << ": " << harmful << " of 200 flips changed the output\n";
-    EXPECT_GT(harmful, 10) << name;
-  }
+        count_harmful_flips(*network.executable, input_of(graph_.inputs[0].shape), 200);
+    std::cout << network.arithmetic << ": " << harmful << " of 200 flips changed the output\n";
+    EXPECT_GT(harmful, 10) << network.arithmetic;
+  });
 }
 
 TEST_F(Fast, EachShapeAndArithmeticComputesTheSameNetwork) {
-  const bundle::Fast fast{32, quantised({"stem", "mix"})};
-  for (const std::string name : {"fp32", "int8", "fp16", "int8+fp16"}) {
-    if (name.ends_with("fp16") && !engine_->has_fp16()) continue;
-    const Network network = open(fast, name);
-    EXPECT_EQ(network.arithmetic, name);
+  for_each_arithmetic(quantised({"stem", "mix"}), [&](const Network& network) {
     for (const auto& [width, height] : {std::pair{4, 3}, {1, 2}, {2, 1}, {3, 4}, {1, 1}, {4, 3}}) {
       const Shape shape = network.stages->input_for(width, height).shape;
       const auto outputs = network.executable->run({input_of(shape)}).value();
       const double error =
           feature_error(outputs, run(cnn::with_input_size(graph_, shape[2], shape[3]).value()));
-      EXPECT_LT(error, 0.06) << name;
-      EXPECT_EQ(error == 0, name == "fp32") << name;
+      EXPECT_LT(error, 0.06) << network.arithmetic;
+      EXPECT_EQ(error == 0, network.arithmetic == "fp32") << network.arithmetic;
     }
-  }
+  });
 }
 
 TEST_F(Fast, WhatOverflowsFp16IsComputedInFp32) {
-  const Network network = open({}, "fp16");
+  const Network network = open({});
   const cnn::Tensor bright =
       cnn::Tensor::floats({1, 3, 128, 128}, std::vector<float>(std::size_t{3} * 128 * 128, 1e6));
   const auto expected = engine_->compile(graph_).value()->run({bright}).value();
@@ -201,10 +208,15 @@ TEST_F(Fast, ItsFilesAreChecked) {
   }
 }
 
-TEST_F(Fast, ItNeedsMemoryForTheWeightsAndOnePackedCopy) {
-  const std::int64_t weights = cnn::cost_of(graph_).weight_bytes;
-  EXPECT_TRUE(fits_fast(graph_, 2 * weights));
-  EXPECT_FALSE(fits_fast(graph_, 2 * weights - 1));
+TEST_F(Fast, AWorkerWithoutMemoryForShapesStillComputesInInt8) {
+  graph_ = quantised({"stem", "mix"});
+  const Network small = open({32}, /*spare_bytes=*/1);
+  EXPECT_EQ(small.arithmetic, "int8");
+  EXPECT_EQ(small.stages, nullptr);
+  EXPECT_EQ(
+      feature_error(small.executable->run({input_of(graph_.inputs[0].shape)}).value(), run(graph_)),
+      0);
+  EXPECT_NE(open({32}).stages, nullptr);
 }
 
 }  // namespace
