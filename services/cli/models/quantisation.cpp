@@ -17,12 +17,18 @@ namespace {
 
 using Layers = std::set<std::string>;
 
-constexpr double kMaxError = 0.08;         // Of the last layers, without calibration.
-constexpr double kWantedAgreement = 0.93;  // On the images that choose the layers.
-constexpr double kMinAgreement = 0.9;      // On the others.
+constexpr double kMaxError = 0.08;     // Of the last layers, with dynamic layers alone.
+constexpr double kMinAgreement = 0.8;  // Of the results, likewise.
+// Fixed ranges must keep this agreement on the images that choose the layers, and on the others.
+constexpr double kChoosingAgreement = 0.93;
+constexpr double kTestingAgreement = 0.9;
+// Some detectors' weak boxes come and go with any rounding. It then suffices that fixed ranges
+// change the results at most so many times as much as dynamic layers do.
+constexpr double kMaxGrowth = 1.5;
 constexpr double kMinObjects = 30;
 constexpr std::size_t kProbeImages = 3;
 constexpr std::size_t kMaxRangeImages = 32;
+constexpr const char* kHarmsAll = "every layer changes the results too much in int8";
 
 // One way to quantise layers.
 struct Method {
@@ -113,17 +119,25 @@ class LayerChoice {
     const auto apply = [&](const cnn::Graph& graph, const Layers& layers) {
       return onnx::quantise(graph, ranges_, layers, means_);
     };
+    HYPS_TRY(const double without, agreement({}, images, expected));
     const auto is_accurate = [&](const Layers& layers) -> Result<bool> {
-      HYPS_TRY(const cnn::Graph tried, with_calibrated(layers));
-      HYPS_TRY(const auto found, comparison_.results(tried, images));
-      return agreement_of(expected, found) >= kWantedAgreement;
+      HYPS_TRY(const double with, agreement(layers, images, expected));
+      return with >= least_agreement(kChoosingAgreement, without);
     };
     HYPS_TRY(calibrated_, choose({candidates, apply, is_accurate}));
     return {};
   }
 
-  // Returns whether there were any.
-  bool drop_calibrated() { return !std::exchange(calibrated_, {}).empty(); }
+  // Returns the agreement on other images. It drops the fixed ranges if they fail there.
+  Result<double> test(Images images, const std::vector<ImageResult>& expected) {
+    HYPS_TRY(const double with, agreement(calibrated_, images, expected));
+    if (calibrated_.empty() || with >= kTestingAgreement) return with;
+    HYPS_TRY(const double without, agreement({}, images, expected));
+    if (with >= least_agreement(kTestingAgreement, without)) return with;
+    calibrated_.clear();
+    return without;
+  }
+
   [[nodiscard]] bool is_empty() const { return dynamic_.empty() && calibrated_.empty(); }
   [[nodiscard]] Result<cnn::Graph> graph() const { return with_calibrated(calibrated_); }
   [[nodiscard]] const Comparison& comparison() const { return comparison_; }
@@ -133,6 +147,17 @@ class LayerChoice {
     HYPS_TRY(cnn::Graph graph,
              layers.empty() ? graph_ : onnx::quantise(graph_, ranges_, layers, means_));
     return cnn::with_dynamic_layers(std::move(graph), dynamic_, means_);
+  }
+
+  [[nodiscard]] Result<double> agreement(const Layers& calibrated, Images images,
+                                         const std::vector<ImageResult>& expected) const {
+    HYPS_TRY(const cnn::Graph graph, with_calibrated(calibrated));
+    HYPS_TRY(const auto found, comparison_.results(graph, images));
+    return agreement_of(expected, found);
+  }
+
+  static double least_agreement(double usual, double without_ranges) {
+    return std::clamp(1 - kMaxGrowth * (1 - without_ranges), kMinAgreement, usual);
   }
 
   // All candidates, or else the longest beginning of their ranking that is accurate.
@@ -210,8 +235,7 @@ Result<Quantised> without_calibration(const Model& model, engine::Engine& engine
   LayerChoice choice(model, model.graph, engine);
   const auto error = choice.choose_dynamic(generated_scenes(kProbeImages));
   if (!error) return unchanged(model, "int8 cannot be tested: " + error.error().message);
-  if (choice.is_empty())
-    return unchanged(model, "every layer changes the results too much in int8");
+  if (choice.is_empty()) return unchanged(model, kHarmsAll);
   HYPS_TRY(cnn::Graph graph, choice.graph());
   std::string report =
       fmt::format("{}, the last layers agree with fp32 by {:.1f} % on generated images",
@@ -254,19 +278,14 @@ Result<Quantised> quantise(const Model& model, const std::vector<Blob>& images,
   }
   HYPS_CHECK(choice.choose_dynamic(probes_among(first, first_results)));
   HYPS_CHECK(choice.choose_calibrated(first, first_results));
-  std::string report;
-  while (!choice.is_empty()) {
-    HYPS_TRY(graph, choice.graph());
-    HYPS_TRY(const auto found, choice.comparison().results(graph, second));
-    const double agreement = agreement_of(second_results, found);
-    report += fmt::format("{}, {} objects in {} test images agree with fp32 by {:.1f} %",
-                          describe_layers(graph), objects, second.size(), 100 * agreement);
-    if (agreement >= kMinAgreement) return Quantised{std::move(graph), report};
-    report += ", which is too little";
-    if (!choice.drop_calibrated() || choice.is_empty()) return unchanged(model, report);
-    report += "; the ranges are not used\n";
-  }
-  return unchanged(model, "every layer changes the results too much in int8");
+  HYPS_TRY(const double agreement, choice.test(second, second_results));
+  if (choice.is_empty()) return unchanged(model, kHarmsAll);
+  HYPS_TRY(graph, choice.graph());
+  const std::string report =
+      fmt::format("{}, {} objects in {} test images agree with fp32 by {:.1f} %",
+                  describe_layers(graph), objects, second.size(), 100 * agreement);
+  if (agreement < kMinAgreement) return unchanged(model, report + ", which is too little");
+  return Quantised{std::move(graph), report};
 }
 
 }  // namespace hyps::cli
