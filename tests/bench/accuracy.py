@@ -1,11 +1,10 @@
 #!/usr/bin/python3
 """Measures YOLOX-nano's mAP50-95 on labelled photos, with and without the options that save time.
 
-    tests/bench/accuracy.py [--photos N] [--only fp16|jpeg|fast] COMMAND...
+    tests/bench/accuracy.py [--photos N] [--only fp16|jpeg] COMMAND...
 
 COMMAND starts `hyps`, for example on an emulated Pi 5. HYPS_ASSETS names a folder with
-detectors/yolox_nano.onnx, and with coco/, which holds the photos and boxes.tsv. `--only fast`
-needs `write_int8` beside `hyps`. It calibrates on each half of the photos, and scores the other.
+detectors/yolox_nano.onnx, and with coco/, which holds the photos and boxes.tsv.
 """
 
 import argparse
@@ -91,40 +90,15 @@ def map_of(found: Classes, labels: Classes) -> float:
                       for number, boxes in labels.items() for percent in range(50, 100, 5))
 
 
-def compare_fast(hyps: list[str], model: Path, photos: list[Path], labels: Classes) -> None:
-    print("| Photos | Options | mAP50-95 |\n|---|---|---|")
-    with tempfile.TemporaryDirectory() as name:
-        folder = Path(name)
-        (folder / "settings.yaml").write_text(SETTINGS)
-        run = [*hyps, "run", "--preprocess", f"{folder}/settings.yaml", "-o", "json"]
-        calibrated: Classes = defaultdict(list)
-        halves = [photos[:len(photos) // 2], photos[len(photos) // 2:]]
-        for index, half in enumerate(halves):
-            (folder / str(index)).mkdir()
-            for photo in half:
-                (folder / str(index) / photo.name).symlink_to(photo.resolve())
-            int8 = f"{folder}/int8.onnx"
-            subprocess.run([Path(hyps[-1]).with_name("write_int8"), model, folder / str(index),
-                            int8], check=True)
-            for number, boxes in detect([*run, int8, "--fast"], halves[1 - index]).items():
-                calibrated[number] += boxes
-        for options, found in [("none", detect([*run, str(model)], photos)),
-                               ("--fast", detect([*run, str(model), "--fast"], photos)),
-                               ("--fast --calibrate", calibrated)]:
-            print(f"| {len(photos)} | {options} | {map_of(found, labels):.1f} |")
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--photos", type=int, help="use only the first photos")
-    parser.add_argument("--only", choices=["fp16", "jpeg", "fast"], help="compare only this option")
+    parser.add_argument("--only", choices=["fp16", "jpeg"], help="compare only this option")
     parser.add_argument("command", nargs="+")
     options = parser.parse_args()
     assets = Path(os.environ["HYPS_ASSETS"])
     photos = sorted((assets / "coco").glob("*.jpg"))[:options.photos]
     labels = read_labels(assets / "coco", photos)
-    if options.only == "fast":
-        return compare_fast(options.command, assets / "detectors/yolox_nano.onnx", photos, labels)
     print("| Photos | Precision | JPEG | mAP50-95 |\n|---|---|---|---|")
     with tempfile.TemporaryDirectory() as folder:
         cases = []

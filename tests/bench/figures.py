@@ -191,6 +191,30 @@ def estimates():
             + sources("estimates-pi4", "estimates-pi5"))
 
 
+def int8():
+    timed, judged, traced = map(script_rows, ("int8-speed", "int8-accuracy", "int8-pi5"))
+
+    def on_pi(name, suffix):
+        return f"{float(traced[name + suffix][-1]):.0f}" if name + suffix in traced else "–"
+
+    names = list(timed)[2:]
+    measures = {"ViT-B": "same top class", "DINOv2": "median cosine", "ResNet-50": "same top class",
+                "DETR": "mAP", "YOLOX-nano": "mAP"}
+    options = ["fp32", "`--fast`", "With `--calibrate`"]
+    speedup, = (cells[0] for name, cells in script_rows("split-fast").items() if " MB, " in name)
+    return "\n".join([
+        table(["ms on one x86 thread", *options, "Fastest peer"],
+              ([name, *timed[name][:4]] for name in names)),
+        table(["Estimated ms on a Pi 5", *options],
+              ([name, *(on_pi(name, end) for end in ("", "_int8", "_int8_calibrated"))]
+               for name in names)),
+        table(["On 128 photos", *options],
+              ([f"{name}, {measure}", *judged[name]] for name, measure in measures.items())),
+        "With `--fast`, DETR's stream on six emulated Pis with 160 MB each is "
+        f"{float(speedup):.1f} times as fast as on one in fp32.\n"
+    ]) + sources("int8-speed", "int8-pi5", "int8-accuracy", "split-fast")
+
+
 def ncnn():
     traced, timed = script_rows("ncnn-pi5"), script_rows("ncnn-x86")
     published = {"YOLO11n": 94, "YOLO26n": 67}  # On a Pi 5, by Ultralytics and by Arm.
@@ -208,11 +232,9 @@ def accuracy():
         return re.findall(r"(?m) ([\d.]+) \|$", (RESULTS / f"{name}.md").read_text())
 
     (fp32, fp16), (full, scaled) = scores("accuracy-fp16"), scores("accuracy-jpeg")
-    exact, fast, calibrated = scores("accuracy-fast")
     return (table(["Option", "mAP without it", "With it"],
-                  [["`--precision fp16`", fp32, fp16], ["`jpeg: scaled`", full, scaled],
-                   ["`--fast`, in fp32", exact, fast], ["`--fast --calibrate`", exact, calibrated]])
-            + sources("accuracy-fp16", "accuracy-jpeg", "accuracy-fast"))
+                  [["`--precision fp16`", fp32, fp16], ["`jpeg: scaled`", full, scaled]])
+            + sources("accuracy-fp16", "accuracy-jpeg"))
 
 
 def recovery_seconds():
@@ -489,7 +511,7 @@ def closed():
 
 
 BLOCKS = {block.__name__: block for block in (
-    headline, cameras, regions, estimates, accuracy, recovery, memory, footprint, hybrid,
+    headline, cameras, regions, estimates, int8, accuracy, recovery, memory, footprint, hybrid,
     tile_speedups, tiles, tile_baseline, end_edge, cuts, profile, ncnn, accelerators,
     camera_memory, split, folder, power_cuts, bursts, closed, wear, resume, changing)}
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "common/model/cnn/fp16.hpp"
 #include "common/model/cnn/operator.hpp"
@@ -70,8 +71,17 @@ class RoundingMarker {
     const bool reads_8_bits = std::ranges::all_of(node.inputs, [&](const std::string& input) {
       return input.empty() || graph_.is_weight(input) || small_.contains(input);
     });
-    const bool is_sum = reads_8_bits && is_sum_of_maps(graph_, node);
-    if (is_layer) prepare_layer(node);
+    // One float branch must not turn all later sums of a residual network into floats.
+    const auto is_small = [&](const std::string& input) { return small_.contains(input); };
+    const auto has_range = [&](const std::string& input) {
+      return is_small(input) || ranges_.contains(input);
+    };
+    const bool is_sum = is_sum_of_maps(graph_, node) &&
+                        std::ranges::any_of(node.inputs, is_small) &&
+                        std::ranges::all_of(node.inputs, has_range);
+    if (is_layer) round_weights(node);
+    if (is_layer || is_sum) round_input(node.inputs[0]);
+    if (is_sum) round_input(node.inputs[1]);
     if (!is_layer && !is_sum && !(reads_8_bits && keeps_8_bits(node))) {
       return marked_.nodes.push_back(node);
     }
@@ -122,13 +132,11 @@ class RoundingMarker {
         cnn::Tensor::floats({shape[0], 1, 1, 1}, std::move(scales));
   }
 
-  void prepare_layer(cnn::Node& node) {
-    round_weights(node);
-    const std::string input = node.inputs[0];
+  // Other readers of a float map keep its precision.
+  void round_input(std::string& input) {
     if (small_.contains(input)) return;
-    // Other readers of a float map keep its precision.
-    node.inputs[0] = unused_name(input + "/rounded");
-    if (!rounded_.contains(node.inputs[0])) mark(input, node.inputs[0], input);
+    const std::string exact = std::exchange(input, unused_name(input + "/rounded"));
+    if (!rounded_.contains(input)) mark(exact, input, exact);
   }
 
   void mark(const std::string& from, const std::string& to, const std::string& measured) {

@@ -17,8 +17,11 @@ namespace {
 
 using Layers = std::set<std::string>;
 
-constexpr double kMaxError = 0.08;     // Of the last layers, with dynamic layers alone.
-constexpr double kMinAgreement = 0.8;  // Of the results, likewise.
+// The error of the last layers, with dynamic layers alone. It may be larger if the results are
+// tested.
+constexpr double kMaxError = 0.08;
+constexpr double kMaxTestedError = 0.15;
+constexpr double kMinAgreement = 0.8;  // Of the results, with dynamic layers alone.
 // Fixed ranges must keep this agreement on the images that choose the layers, and on the others.
 constexpr double kChoosingAgreement = 0.93;
 constexpr double kTestingAgreement = 0.9;
@@ -78,7 +81,7 @@ class LayerChoice {
       : comparison_(model, engine), graph_(std::move(graph)) {}
 
   // Finds the dynamic layers, which need no ranges. Returns the error of the last layers.
-  Result<double> choose_dynamic(std::vector<Blob> probes) {
+  Result<double> choose_dynamic(std::vector<Blob> probes, double max_error) {
     probes_ = std::move(probes);
     HYPS_TRY(features_, up_to_last_layers(graph_));
     HYPS_TRY(expected_, comparison_.outputs(features_, probes_));
@@ -90,8 +93,8 @@ class LayerChoice {
     const auto is_accurate = [&](const Layers& layers) -> Result<bool> {
       HYPS_TRY(const cnn::Graph tried, apply(features_, layers));
       HYPS_TRY(const double its_error, comparison_.error(tried, probes_, expected_));
-      if (its_error <= kMaxError) error = its_error;
-      return its_error <= kMaxError;
+      if (its_error <= max_error) error = its_error;
+      return its_error <= max_error;
     };
     // What follows a sorting cannot be tested.
     HYPS_TRY(dynamic_, choose({cnn::dynamic_candidates(features_), apply, is_accurate}));
@@ -233,7 +236,7 @@ Result<Quantised> without_calibration(const Model& model, engine::Engine& engine
   if (cnn::dynamic_candidates(model.graph).empty())
     return unchanged(model, "no float layer is large enough to gain from int8 without calibration");
   LayerChoice choice(model, model.graph, engine);
-  const auto error = choice.choose_dynamic(generated_scenes(kProbeImages));
+  const auto error = choice.choose_dynamic(generated_scenes(kProbeImages), kMaxError);
   if (!error) return unchanged(model, "int8 cannot be tested: " + error.error().message);
   if (choice.is_empty()) return unchanged(model, kHarmsAll);
   HYPS_TRY(cnn::Graph graph, choice.graph());
@@ -276,7 +279,7 @@ Result<Quantised> quantise(const Model& model, const std::vector<Blob>& images,
         fewest, kMinObjects, quantised.report);
     return quantised;
   }
-  HYPS_CHECK(choice.choose_dynamic(probes_among(first, first_results)));
+  HYPS_CHECK(choice.choose_dynamic(probes_among(first, first_results), kMaxTestedError));
   HYPS_CHECK(choice.choose_calibrated(first, first_results));
   HYPS_TRY(const double agreement, choice.test(second, second_results));
   if (choice.is_empty()) return unchanged(model, kHarmsAll);
