@@ -181,9 +181,7 @@ def estimates():
         "YOLO11n": ["yolo11n", f"yolo11n:{wide}", f"yolo11n:fp16:{wide}"],
         "YOLO26n": ["yolo26n", f"yolo26n:{wide}", f"yolo26n:fp16:{wide}"],
         "YOLO26n, square image": ["yolo26n", "yolo26n", "yolo26n:fp16"],
-        "YOLOX-nano": ["yolox_nano", f"yolox_nano:{small}", f"yolox_nano:fp16:{small}"],
-        "YOLOX-nano, calibrated": ["yolox_nano", f"yolox_nano_int8:{small}",
-                                   f"yolox_nano_int8:fp16:{small}"]}
+        "YOLOX-nano": ["yolox_nano", f"yolox_nano:{small}", f"yolox_nano:fp16:{small}"]}
     body = [[label, *(f"{float(row[-1]):.0f} ms"
                       for row in (pi4[usual], pi4[on_pi4], pi5[usual], pi5[on_pi5]))]
             for label, (usual, on_pi4, on_pi5) in cases.items()]
@@ -192,7 +190,8 @@ def estimates():
 
 
 def int8():
-    timed, judged, traced = map(script_rows, ("int8-speed", "int8-accuracy", "int8-pi5"))
+    results = ("int8-speed-vnni", "int8-speed", "int8-pi5", "int8-accuracy", "split-fast")
+    vnni, timed, traced, judged, stream = map(script_rows, results)
 
     def on_pi(name, suffix):
         return f"{float(traced[name + suffix][-1]):.0f}" if name + suffix in traced else "–"
@@ -201,10 +200,11 @@ def int8():
     measures = {"ViT-B": "same top class", "DINOv2": "median cosine", "ResNet-50": "same top class",
                 "DETR": "mAP", "YOLOX-nano": "mAP"}
     options = ["fp32", "`--fast`", "With `--calibrate`"]
-    speedup, = (cells[0] for name, cells in script_rows("split-fast").items() if " MB, " in name)
+    speedup, = (cells[0] for name, cells in stream.items() if " MB, " in name)
     return "\n".join([
         table(["ms on one x86 thread", *options, "Fastest peer"],
-              ([name, *timed[name][:4]] for name in names)),
+              ([f"{name}, {isa}", *times[name][:4]]
+               for isa, times in (("VNNI", vnni), ("AVX2", timed)) for name in names)),
         table(["Estimated ms on a Pi 5", *options],
               ([name, *(on_pi(name, end) for end in ("", "_int8", "_int8_calibrated"))]
                for name in names)),
@@ -212,7 +212,7 @@ def int8():
               ([f"{name}, {measure}", *judged[name]] for name, measure in measures.items())),
         "With `--fast`, DETR's stream on six emulated Pis with 160 MB each is "
         f"{float(speedup):.1f} times as fast as on one in fp32.\n"
-    ]) + sources("int8-speed", "int8-pi5", "int8-accuracy", "split-fast")
+    ]) + sources(*results)
 
 
 def ncnn():

@@ -25,6 +25,8 @@ constexpr double kMinAgreement = 0.8;  // Of the results, with dynamic layers al
 // Fixed ranges must keep this agreement on the images that choose the layers, and on the others.
 constexpr double kChoosingAgreement = 0.93;
 constexpr double kTestingAgreement = 0.9;
+// A search ends at its limit, with layers that happen to suit the images.
+constexpr double kSearchMargin = 0.012;
 // Some detectors' weak boxes come and go with any rounding. It then suffices that fixed ranges
 // change the results at most so many times as much as dynamic layers do.
 constexpr double kMaxGrowth = 1.5;
@@ -125,7 +127,8 @@ class LayerChoice {
     HYPS_TRY(const double without, agreement({}, images, expected));
     const auto is_accurate = [&](const Layers& layers) -> Result<bool> {
       HYPS_TRY(const double with, agreement(layers, images, expected));
-      return with >= least_agreement(kChoosingAgreement, without);
+      const double margin = layers == candidates ? 0 : kSearchMargin;
+      return with >= least_agreement(kChoosingAgreement, without) + margin;
     };
     HYPS_TRY(calibrated_, choose({candidates, apply, is_accurate}));
     return {};
@@ -183,7 +186,7 @@ class LayerChoice {
   }
 
   // Those that gain the most time for their error come first. Each test runs the whole network, so
-  // only the group of adjacent layers with the largest error is halved, again and again.
+  // groups of adjacent layers are halved again and again, beginning with large and harmful ones.
   [[nodiscard]] Result<std::vector<Group>> rank(const Method& method) const {
     constexpr std::int64_t kBudgetFlops = 30'000'000'000;
     const auto most = static_cast<std::size_t>(
@@ -196,7 +199,8 @@ class LayerChoice {
     while (groups.size() < std::min(most, method.candidates.size())) {
       progress.show(groups.size(), most);
       const auto worst = std::ranges::max_element(groups, {}, [](const Group& group) {
-        return std::pair(group.nodes.size() > 1, group.error);
+        return std::pair(group.nodes.size() > 1,
+                         group.error * static_cast<double>(group.nodes.size()));
       });
       const auto nodes = std::move(worst->nodes);
       const auto middle = nodes.begin() + std::ssize(nodes) / 2;
