@@ -110,6 +110,15 @@ TEST(PlanFor, small_devices_do_not_slow_down_a_model_that_a_larger_one_holds) {
   }
 }
 
+TEST(PlanFor, ANetworkThatFitsIsCopiedEvenIfItsFeatureMapsTakeMostOfTheMemory) {
+  std::vector<Device> devices;
+  for (const char* id : {"a", "b", "c", "d", "e", "f"}) devices.push_back(device(id, 12, true));
+  const auto plan =
+      plan_for(network("squeezenet1_1"), "m", devices, partition::Objective::throughput);
+  ASSERT_TRUE(plan.ok()) << plan.error().message;
+  EXPECT_TRUE(partition::is_fusable(*plan));
+}
+
 TEST(PlanFor, one_tiny_device_does_not_shred_the_model) {
   const cnn::Graph graph = classifier({25088, 4096, 4096, 1000});
   const auto plan = plan_for(graph, "m", {device("a", 256, true), device("tiny", 4, false)});

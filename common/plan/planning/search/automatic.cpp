@@ -75,7 +75,9 @@ Result<Plan> plan_for_throughput(const Order& order) {
 Plan or_uncut(Order order, Plan plan) {
   if (partition::is_fusable(plan) || is_shredded(plan)) return plan;
   order.budget = largest_safe_budget(order.devices);
-  auto uncut = cut(order, {});
+  partition::Request in_one_piece;
+  in_one_piece.may_tile = false;
+  auto uncut = cut(order, std::move(in_one_piece));
   if (!uncut || !partition::is_fusable(*uncut)) return plan;
   const auto can_hold = [&](const Device& device) {
     return device.safe_zone && uncut->partitions[1].memory_bytes() <= device.memory_bytes;
