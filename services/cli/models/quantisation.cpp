@@ -116,9 +116,9 @@ class LayerChoice {
       if (!dynamic_.contains(layer)) candidates.erase(layer);  // One scale would be worse still.
     }
     if (candidates.empty()) return {};
-    std::vector<Blob> spread;
-    const std::size_t count = std::min(images.size(), kMaxRangeImages);
-    for (std::size_t i = 0; i < count; ++i) spread.push_back(images[i * images.size() / count]);
+    std::vector<Blob> spread(std::min(images.size(), kMaxRangeImages));
+    for (std::size_t i = 0; i < spread.size(); ++i)
+      spread[i] = images[i * images.size() / spread.size()];
     HYPS_TRY(means_, comparison_.input_means(features_, spread));
     HYPS_TRY(ranges_, comparison_.ranges(graph_, spread));
     const auto apply = [&](const cnn::Graph& graph, const Layers& layers) {
