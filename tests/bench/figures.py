@@ -211,7 +211,7 @@ def int8():
         table(["On 128 photos", *options],
               ([f"{name}, {measure}", *judged[name]] for name, measure in measures.items())),
         "With `--fast`, DETR's stream on six emulated Pis with 160 MB each is "
-        f"{float(speedup):.1f} times as fast as on one in fp32.\n"
+        f"{float(speedup):.1f} times as fast as on one in fp32. Their host has only AVX2.\n"
     ]) + sources(*results)
 
 
