@@ -82,7 +82,7 @@ Result<cnn::Graph> fast_graph(Model model, const FastOptions& options, engine::E
   const cnn::Shape shape = fast->stride > 0
                                ? worker::InputShapes(largest, fast->stride, 1).smallest_for(16, 9)
                                : largest;
-  fmt::print(stderr, "{}: {} at {}\n", model.name, worker::arithmetic_name(model.graph),
+  fmt::print(stderr, "{}: {} at {}\n", model.name, worker::arithmetic_name(model.graph, engine),
              cnn::to_string(shape));
   if (shape == largest) return model.graph;
   return cnn::with_input_size(model.graph, shape[2], shape[3]);

@@ -6,11 +6,12 @@
 
 namespace hyps::worker {
 
-// fp16 if the engine has it, and if it hardly moves the float convolutions' results on noise.
+// fp16, unless that moves the float convolutions' results on noise. An engine without fp16 takes it
+// as leave to use Winograd for dynamic layers.
 cnn::Precision fastest_precision(const cnn::Graph& network, const image::Preprocess& settings,
                                  engine::Engine& engine);
 
 // "fp32", "fp16", "int8" or "int8+fp16"
-std::string arithmetic_name(const cnn::Graph& network);
+std::string arithmetic_name(const cnn::Graph& network, const engine::Engine& engine);
 
 }  // namespace hyps::worker

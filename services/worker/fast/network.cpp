@@ -131,7 +131,7 @@ Result<Network> open_fast(const cnn::Graph& network, const bundle::Fast& fast,
   if (shapes < 1 || (fast.stride == 0 && !may_use_fp16))
     return open_fast_part(std::move(graph), {}, engine, packing);
   graph.precision = fastest_precision(graph, settings, engine);
-  std::string arithmetic = arithmetic_name(graph);
+  std::string arithmetic = arithmetic_name(graph, engine);
   const auto limit = static_cast<std::size_t>(fast.stride > 0 ? shapes : 1);
   auto executable = std::make_unique<ShapedExecutable>(std::move(graph), engine, limit);
   HYPS_CHECK(executable->measure_footprint());

@@ -1,10 +1,12 @@
 // Dynamic layers and integer convolutions, against the reference and against float.
 #include <gmock/gmock.h>
 
+#include <numeric>
 #include <set>
 
 #include "common/base/file.hpp"
 #include "common/model/cnn/dynamic_layers.hpp"
+#include "common/model/engine/integer/multiplier.hpp"
 #include "graphs.hpp"
 
 namespace hyps::engine::test {
@@ -70,6 +72,34 @@ TEST(Int8, DynamicConvolutionsMatchTheReference) {
                        random.between(1, 3)};
     const auto y = add_dynamic(net, x, w, seed % 2 == 0 ? 64 : 127, any_window(random));
     expect_right_with_any_threads(net, seed % 3 == 0 ? net.add("Relu", {y}) : y);
+  }
+}
+
+// Only processors without dot products use Winograd. Others must stay as close to the floats.
+TEST(Int8, InexactDynamicConvolutionsAreCloseToTheFloats) {
+  for (const Ints& sizes : {Ints{32, 70}, {48, 64}, {80, 136}}) {
+    SCOPED_TRACE(cnn::to_string(sizes));
+    Net net(3);
+    const auto residual = net.add("Abs", {net.input({2, sizes[1], 30, 37})});
+    const auto y = net.conv(net.input({2, sizes[0], 30, 37}), {sizes[1], sizes[0], 3, 3}, kSame);
+    net.output(net.add("Relu", {net.add("Add", {y, residual})}));
+    const cnn::Graph floats = net.graph().value();
+    cnn::Graph int8 = cnn::with_dynamic_layers(floats, cnn::dynamic_candidates(floats)).value();
+    ASSERT_TRUE(cnn::has_int8_layers(int8));
+    const auto inputs = net.inputs();
+    const auto engine = make_onednn_engine(1);
+    const auto expected = run_with(*engine, floats, inputs);
+    const auto exact = run_with(*engine, int8, inputs);
+    int8.precision = cnn::Precision::fp16;
+    const auto inexact = run_with(*engine, int8, inputs);
+    EXPECT_EQ(same_bits(inexact, exact), has_dot_products());
+    EXPECT_TRUE(same_bits(inexact, run_with(*make_onednn_engine(3), int8, inputs)));
+    const auto squared_error = [&](const std::vector<cnn::Tensor>& actual) {
+      return std::inner_product(actual[0].f32().begin(), actual[0].f32().end(),
+                                expected[0].f32().begin(), 0.0, std::plus(),
+                                [](double a, double b) { return (a - b) * (a - b); });
+    };
+    EXPECT_LE(squared_error(inexact), squared_error(exact));
   }
 }
 

@@ -5,7 +5,9 @@
 
 #include "common/model/engine/executor/maps.hpp"
 #include "common/model/engine/executor/pieces.hpp"
+#include "common/model/engine/integer/multiplier.hpp"
 #include "common/model/engine/vector_math.hpp"
+#include "common/model/engine/winograd/emitter.hpp"
 #include "common/model/engine/xnnpack/kernels.hpp"
 
 namespace hyps::engine {
@@ -149,6 +151,9 @@ class DynamicLayer {
 
 void emit_dynamic(Builder& builder, const Group& group, const cnn::DynamicKernel& kernel,
                   Int8Library library) {
+  const bool prefers_floats =
+      builder.graph().precision == cnn::Precision::fp16 && !has_dot_products();
+  if (prefers_floats && kernel.conv && emit_winograd_last(builder, group, *kernel.conv)) return;
   DynamicLayer layer(builder, group, kernel);
   library == Int8Library::xnnpack ? layer.add_by_xnnpack() : layer.add_by_product(library);
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/auxv.h>
 
 #include <algorithm>
 #include <cmath>
@@ -144,8 +145,12 @@ class FloatMultiplier final : public Multiplier {
 }  // namespace
 
 bool has_dot_products() {
+#if defined(__aarch64__)
+  return (::getauxval(AT_HWCAP) & HWCAP_ASIMDDP) != 0;
+#else
   return has_isa(dnnl::cpu_isa::avx512_core_vnni) ||
          dnnl::get_effective_cpu_isa() == dnnl::cpu_isa::avx2_vnni;
+#endif
 }
 
 std::unique_ptr<Multiplier> onednn_multiplier(Builder& builder, const Multiplier::Sizes& sizes) {

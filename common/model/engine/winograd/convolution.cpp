@@ -25,6 +25,11 @@ std::int64_t offset_of(const MapView& map, std::int64_t channel) {
   return channel / map.block * map.next_block + channel % map.block;
 }
 
+HYPS_INLINE void widen(const std::int8_t* levels, const float* scales, std::int64_t count,
+                       float* __restrict to) {
+  for (std::int64_t i = 0; i < count; ++i) to[i] = static_cast<float>(levels[i]) * scales[i];
+}
+
 }  // namespace
 
 bool Convolution::pays(const Form& form) {
@@ -100,8 +105,9 @@ std::vector<float> Convolution::packed(std::span<const float> weights, std::int6
 // Of one lane.
 std::int64_t Convolution::own_floats() const {
   const auto& shape = kernels().shape;
-  return kPoints *
-         (shape.of_windows() + shape.of_weights() + kOutputs / shape.columns * shape.of_products());
+  const std::int64_t of_levels = form_.has_int8_weights ? kDepth * 9 * shape.columns : 0;
+  return of_levels + kPoints * (shape.of_windows() + shape.of_weights() +
+                                kOutputs / shape.columns * shape.of_products());
 }
 
 std::size_t Convolution::scratch_bytes(int lanes) const {
@@ -137,6 +143,8 @@ void Convolution::compute(const Piece& piece, float* own) const {
   float* const windows = own;
   float* const weights = windows + kPoints * shape.of_windows();
   float* const products = weights + kPoints * shape.of_weights();
+  float* const levels = products + kOutputs / shape.columns * kPoints * shape.of_products();
+  const std::int64_t per_float = form_.has_int8_weights ? sizeof(float) : 1;  // weights
   const auto products_of = [&](std::int64_t output) {
     const auto block = (output - piece.first_output) / shape.columns;
     return products + block * kPoints * shape.of_products() + output % shape.columns;
@@ -148,14 +156,18 @@ void Convolution::compute(const Piece& piece, float* own) const {
     }
     for (auto m = piece.first_output; m < last; m += shape.columns) {
       const auto weights_at = [&](std::int64_t output, std::int64_t channel) {
-        return piece.memory.weights + (output * form_.inputs + channel * shape.columns) * 9;
+        return piece.memory.weights +
+               (output * form_.inputs + channel * shape.columns) * 9 / per_float;
       };
-      code.take_weights(weights_at(m, c), depth, weights);
+      code.take_weights(
+          form_.has_int8_weights ? widened(piece.memory, m, c, levels) : weights_at(m, c), depth,
+          weights);
       // Those that come next, while these are multiplied: they would be waited for otherwise.
       const bool is_last = m + shape.columns >= last;
       const float* next =
           is_last ? weights_at(piece.first_output, c + depth) : weights_at(m + shape.columns, c);
-      const auto ahead = is_last && c + depth >= form_.inputs ? 0 : depth * shape.columns * 9;
+      const auto ahead =
+          is_last && c + depth >= form_.inputs ? 0 : depth * shape.columns * 9 / per_float;
       for (std::int64_t p = 0; p < kPoints; ++p) {
         for (auto i = ahead * p / kPoints; i < ahead * (p + 1) / kPoints; i += kLine) {
           __builtin_prefetch(next + i, 0, 2);
@@ -170,6 +182,20 @@ void Convolution::compute(const Piece& piece, float* own) const {
       write_tile(piece, piece.first_tile + i, m, products_of(m) + i * shape.columns);
     }
   }
+}
+
+// Writes the int8 weights of one group of columns and up to kDepth channels as floats.
+const float* Convolution::widened(const ConvMemory& memory, std::int64_t output,
+                                  std::int64_t channel, float* to) const {
+  const std::int64_t row = 9 * kernels().shape.columns;
+  const auto* levels = reinterpret_cast<const std::int8_t*>(memory.weights) +
+                       output * form_.inputs * 9 + channel * row;
+  const float* scales = memory.bias + padded(form_.outputs) + output * 9;
+  const std::int64_t depth = std::min(kDepth, form_.inputs - channel);
+  vectorised([&]<int>() {
+    for (std::int64_t c = 0; c < depth; ++c) widen(levels + c * row, scales, row, to + c * row);
+  });
+  return to;
 }
 
 // Of kDepth channels from `channel` on, or of those that are left.

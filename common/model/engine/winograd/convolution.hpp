@@ -21,6 +21,9 @@ struct Form {
   MapView residual;  // where there is one
   MapView y;
   Ending ending;
+  // The weights are packed as int8 levels, and the padded bias is followed by their scales: those
+  // of each group of columns, once for each of the nine taps.
+  bool has_int8_weights = false;
 };
 
 // A piece is some tiles for some outputs. It turns the windows and the weights that it needs
@@ -51,6 +54,8 @@ class Convolution {
   struct Piece;
   [[nodiscard]] std::int64_t own_floats() const;
   void compute(const Piece& piece, float* own) const;
+  const float* widened(const ConvMemory& memory, std::int64_t output, std::int64_t channel,
+                       float* to) const;
   void turn_window(const Piece& piece, std::int64_t tile, std::int64_t channel, float* to) const;
   void write_tile(const Piece& piece, std::int64_t tile, std::int64_t output,
                   const float* products) const;

@@ -19,4 +19,8 @@ bool suits_winograd(Builder& builder, const Group& group, const cnn::ConvKernel&
 std::size_t add_winograd(Builder& builder, const Group& group, const cnn::ConvKernel& kernel,
                          const Place& x, const std::optional<Place>& residual, const Place& y);
 
+// Both of the above between channels-last maps, with all post-ops. False means that it does not
+// suit.
+bool emit_winograd_last(Builder& builder, const Group& group, const cnn::ConvKernel& kernel);
+
 }  // namespace hyps::engine

@@ -128,17 +128,6 @@ BufferId pack_weights(Builder& builder, const Group& group) {
                            plain);
 }
 
-void add_by_winograd(Builder& builder, const Group& group, const cnn::ConvKernel& kernel,
-                     const Place& x) {
-  std::optional<Place> residual;
-  if (!group.post.empty() && group.post[0].kind == PostOp::Kind::add) {
-    residual = place_last(builder, group.post[0].operand);
-  }
-  const auto y = define_last(builder, group.outputs().front());
-  const std::size_t done = add_winograd(builder, group, kernel, x, residual, y);
-  add_post_ops(builder, y, std::span(group.post).subspan(done));
-}
-
 }  // namespace
 
 ConvolutionForm convolution_form(const cnn::ConvKernel& kernel, const cnn::Shape& x,
@@ -285,11 +274,8 @@ bool emit_last(Builder& builder, const Group& group, const cnn::ConvKernel& kern
     add_post_ops(builder, y, add_narrow(builder, group, kernel, pixel_map(y)));
     return true;
   }
+  if (emit_winograd_last(builder, group, kernel)) return true;
   const Place x = place_last(builder, inputs[0]);
-  if (suits_winograd(builder, group, kernel, x.desc, channels_last(builder.shape(output)))) {
-    add_by_winograd(builder, group, kernel, x);
-    return true;
-  }
   const PixelMap from = pixel_map(readable_beyond(builder, inputs[0], x));
   add_convolution(builder, group, from, pixel_map(define_last(builder, output)),
                   [&](const std::string& value) { return pixel_map(place_last(builder, value)); });
