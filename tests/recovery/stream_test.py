@@ -90,7 +90,7 @@ class Stream(unittest.TestCase):
         self.receive(IN_FLIGHT)
 
     def test_fast_quantises_a_split_model(self):
-        self.deploy(3, "40M", "--fast", network="resnet50")
+        self.deploy(3, "30M", "--fast", network="resnet50")
         self.publish(1)
         self.assertTrue(0 < self.error_of(self.results.next()) < 0.03)
         rows = self.site.json("get", "partitions")["partitions"]
