@@ -127,7 +127,7 @@ Result<Measured> measure(const std::string& model, const BenchOptions& options) 
   };
   const auto engine = engine::make_onednn_engine(engine_options);
   HYPS_TRY(const cnn::Graph graph, graph_of(model, options, *engine));
-  warn_of_missing_fp16(graph, *engine);
+  if (!options.fast.is_on) warn_of_missing_fp16(graph, *engine);
   HYPS_TRY(const auto executable, engine->compile(graph));
 
   std::vector<cnn::Tensor> inputs;
