@@ -125,20 +125,28 @@ class Recheck(unittest.TestCase):
 
     def test_an_object_enters_once_whatever_is_killed(self):
         site = self.site
-        self.deploy(products=60)
-        webcam = self.add_camera("--only", "person", "--recheck-timeout", "120")
+        self.deploy(products=30)
+        timeout = 120  # Inference has a low priority, so other tests slow it more than tenfold.
+        webcam = self.add_camera("--only", "person", "--recheck-timeout", str(timeout))
+        job_events, jobs = site.subscribe("hyps/large/events"), set()
 
-        def computing():
-            copies = site.json("get", "partitions", "--model", "large")["partitions"]
-            return [copy["worker"] for copy in copies if copy["running"]]
+        def worker_of_next_recheck():
+            while True:
+                for event in map(json.loads, job_events.messages.get(timeout=60).splitlines()):
+                    if event["event"] == "started" and event["job"] not in jobs:
+                        jobs.add(event["job"])
+                        return event["worker"]
+
+        def is_idle():
+            return site.json("describe", "model", "large")["jobs_running"] == 0
 
         for number, victim in enumerate(("worker", "hub", "gateway")):
             webcam.image = jpeg()
-            workers = eventually(computing)
-            site.restart(workers[0] if victim == "worker" else victim)
-            eventually(lambda: len(self.history()) > 2 * number)
+            worker = worker_of_next_recheck()
+            site.restart(worker if victim == "worker" else victim)
+            eventually(lambda: len(self.history()) > 2 * number, timeout)
             webcam.image = jpeg("black")
-            eventually(lambda: len(self.history()) > 2 * number + 1 and not computing(), 120)
+            eventually(lambda: len(self.history()) > 2 * number + 1 and is_idle(), timeout)
         history = self.history()
         self.assertEqual([event["event"] for event in history], ["enter", "leave"] * 3)
         self.assertEqual([event["recheck"]["verdict"] for event in history[:4]], ["confirmed"] * 4)
