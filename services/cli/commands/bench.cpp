@@ -77,12 +77,13 @@ cnn::Tensor random_tensor(const cnn::Value& input) {
 Result<cnn::Graph> fast_graph(Model model, const FastOptions& options, engine::Engine& engine) {
   HYPS_TRY(const auto fast, make_fast(options, model));
   if (!fast) return model.graph;
+  model.graph.may_skip_rounding = true;
   model.graph.precision = worker::fastest_precision(model.graph, model.preprocess, engine);
   const cnn::Shape& largest = model.graph.inputs[0].shape;
   const cnn::Shape shape = fast->stride > 0
                                ? worker::InputShapes(largest, fast->stride, 1).smallest_for(16, 9)
                                : largest;
-  fmt::print(stderr, "{}: {} at {}\n", model.name, worker::arithmetic_name(model.graph, engine),
+  fmt::print(stderr, "{}: {} at {}\n", model.name, worker::arithmetic_name(model.graph),
              cnn::to_string(shape));
   if (shape == largest) return model.graph;
   return cnn::with_input_size(model.graph, shape[2], shape[3]);
@@ -127,7 +128,7 @@ Result<Measured> measure(const std::string& model, const BenchOptions& options) 
   };
   const auto engine = engine::make_onednn_engine(engine_options);
   HYPS_TRY(const cnn::Graph graph, graph_of(model, options, *engine));
-  if (!options.fast.is_on) warn_of_missing_fp16(graph, *engine);
+  warn_of_missing_fp16(graph, *engine);
   HYPS_TRY(const auto executable, engine->compile(graph));
 
   std::vector<cnn::Tensor> inputs;

@@ -31,8 +31,7 @@ Result<double> fp16_error(const cnn::Graph& network, const cnn::Tensor& input,
 
 cnn::Precision fastest_precision(const cnn::Graph& network, const image::Preprocess& settings,
                                  engine::Engine& engine) {
-  if (!engine.has_fp16()) return cnn::Precision::fp16;
-  if (last_convolutions(network).empty()) return cnn::Precision::fp32;
+  if (!engine.has_fp16() || last_convolutions(network).empty()) return cnn::Precision::fp32;
   image::Preprocess for_noise = settings;
   for_noise.is_known = true;
   const auto input = image::preprocess(noise_image(), for_noise, network.inputs[0]);
@@ -41,8 +40,8 @@ cnn::Precision fastest_precision(const cnn::Graph& network, const image::Preproc
   return error && *error <= kMaxFp16Error ? cnn::Precision::fp16 : cnn::Precision::fp32;
 }
 
-std::string arithmetic_name(const cnn::Graph& network, const engine::Engine& engine) {
-  const bool is_fp16 = engine.has_fp16() && network.precision == cnn::Precision::fp16;
+std::string arithmetic_name(const cnn::Graph& network) {
+  const bool is_fp16 = network.precision == cnn::Precision::fp16;
   if (cnn::has_int8_layers(network)) return is_fp16 ? "int8+fp16" : "int8";
   return is_fp16 ? "fp16" : "fp32";
 }

@@ -6,12 +6,11 @@
 
 namespace hyps::worker {
 
-// fp16, unless that moves the float convolutions' results on noise. An engine without fp16 takes it
-// as leave to use Winograd for dynamic layers.
+// fp16 if the engine has it, and if it hardly moves the float convolutions' results on noise.
 cnn::Precision fastest_precision(const cnn::Graph& network, const image::Preprocess& settings,
                                  engine::Engine& engine);
 
 // "fp32", "fp16", "int8" or "int8+fp16"
-std::string arithmetic_name(const cnn::Graph& network, const engine::Engine& engine);
+std::string arithmetic_name(const cnn::Graph& network);
 
 }  // namespace hyps::worker

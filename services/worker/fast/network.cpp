@@ -130,8 +130,9 @@ Result<Network> open_fast(const cnn::Graph& network, const bundle::Fast& fast,
   const bool may_use_fp16 = engine.has_fp16() && !last_convolutions(graph).empty();
   if (shapes < 1 || (fast.stride == 0 && !may_use_fp16))
     return open_fast_part(std::move(graph), {}, engine, packing);
+  graph.may_skip_rounding = true;
   graph.precision = fastest_precision(graph, settings, engine);
-  std::string arithmetic = arithmetic_name(graph, engine);
+  std::string arithmetic = arithmetic_name(graph);
   const auto limit = static_cast<std::size_t>(fast.stride > 0 ? shapes : 1);
   auto executable = std::make_unique<ShapedExecutable>(std::move(graph), engine, limit);
   HYPS_CHECK(executable->measure_footprint());

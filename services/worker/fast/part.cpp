@@ -105,7 +105,7 @@ Result<Network> open_fast_part(cnn::Graph graph, const std::vector<std::string>&
     if (is_float_map(map) && map.bytes() >= kMinBytes && std::ranges::count(rounded, map.name) > 0)
       indices.push_back(i);
   }
-  if (!engine.has_fp16() && !packing.shared) graph.precision = cnn::Precision::fp16;
+  graph.may_skip_rounding = true;
   HYPS_TRY(ExecutablePtr full, engine.compile(graph, packing));
   // The fallback needs a file to stream from. Tiles share their weights, and stay in fp32.
   if (engine.has_fp16() && !packing.file.empty() && !packing.shared &&
@@ -117,12 +117,12 @@ Result<Network> open_fast_part(cnn::Graph graph, const std::vector<std::string>&
     HYPS_TRY(ExecutablePtr half, engine.compile(graph, second));
     if (agree_on_noise(graph, *half, *full))
       return Network{std::make_unique<FastPart>(std::move(half), std::move(full), indices),
-                     arithmetic_name(graph, engine)};
+                     arithmetic_name(graph)};
     full->keep_weights(SIZE_MAX);
     graph.precision = cnn::Precision::fp32;
   }
   return Network{std::make_unique<FastPart>(std::move(full), nullptr, indices),
-                 arithmetic_name(graph, engine)};
+                 arithmetic_name(graph)};
 }
 
 }  // namespace hyps::worker

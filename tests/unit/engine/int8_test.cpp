@@ -90,7 +90,7 @@ TEST(Int8, InexactDynamicConvolutionsAreCloseToTheFloats) {
     const auto engine = make_onednn_engine(1);
     const auto expected = run_with(*engine, floats, inputs);
     const auto exact = run_with(*engine, int8, inputs);
-    int8.precision = cnn::Precision::fp16;
+    int8.may_skip_rounding = true;
     const auto inexact = run_with(*engine, int8, inputs);
     EXPECT_EQ(same_bits(inexact, exact), has_dot_products());
     EXPECT_TRUE(same_bits(inexact, run_with(*make_onednn_engine(3), int8, inputs)));

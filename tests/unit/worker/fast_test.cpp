@@ -191,6 +191,27 @@ TEST_F(Fast, APartUsesFp16AndRepeatsAnOverflowInFp32) {
   }
 }
 
+TEST_F(Fast, TheEngineMaySkipTheRoundingOfDynamicLayers) {
+  struct Spy : engine::Engine {
+    Result<std::unique_ptr<engine::Executable>> compile(const cnn::Graph& graph,
+                                                        const engine::Packing& packing) override {
+      permissions.insert(graph.may_skip_rounding);
+      return real->compile(graph, packing);
+    }
+    [[nodiscard]] std::string isa() const override { return ""; }
+    [[nodiscard]] std::string arithmetic() const override { return ""; }
+    [[nodiscard]] std::string packer() const override { return ""; }
+
+    std::unique_ptr<engine::Engine> real = engine::make_onednn_engine(1);
+    std::set<bool> permissions;
+  };
+  for (const int stride : {0, 32}) {
+    Spy spy;
+    ASSERT_TRUE(open_fast(graph_, {stride}, {}, {}, spy, image::kNoLimit).ok());
+    EXPECT_EQ(spy.permissions, std::set{true}) << stride;
+  }
+}
+
 TEST_F(Fast, ItsFilesAreChecked) {
   const TemporaryFolder folder;
   protocol::ModelSpec spec;

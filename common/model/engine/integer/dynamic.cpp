@@ -151,8 +151,7 @@ class DynamicLayer {
 
 void emit_dynamic(Builder& builder, const Group& group, const cnn::DynamicKernel& kernel,
                   Int8Library library) {
-  const bool prefers_floats =
-      builder.graph().precision == cnn::Precision::fp16 && !has_dot_products();
+  const bool prefers_floats = builder.graph().may_skip_rounding && !has_dot_products();
   if (prefers_floats && kernel.conv && emit_winograd_last(builder, group, *kernel.conv)) return;
   DynamicLayer layer(builder, group, kernel);
   library == Int8Library::xnnpack ? layer.add_by_xnnpack() : layer.add_by_product(library);
