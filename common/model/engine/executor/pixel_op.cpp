@@ -123,6 +123,13 @@ PixelOp nearest(const PixelMap& to, const PixelMap& from, const cnn::Shape& shap
   return {"resize", kMoveCost, {to, from}, run};
 }
 
+std::vector<BufferId> with_operands(std::vector<BufferId> buffers, std::span<const PixelOp> ops) {
+  for (const PixelOp& op : ops) {
+    for (const PixelMap& operand : op.operands) buffers.push_back(operand.buffer);
+  }
+  return buffers;
+}
+
 void add_pixel_op(Builder& builder, PixelOp op) {
   const PixelMap y = op.operands[0];
   std::vector<BufferId> buffers(op.operands.size());

@@ -63,6 +63,9 @@ bool is_nearest(const cnn::ResizeKernel& kernel);
 PixelOp nearest(const PixelMap& to, const PixelMap& from, const cnn::Shape& shape,
                 const cnn::ResizeKernel& kernel);
 
+// Appends the buffers of the operations' operands.
+std::vector<BufferId> with_operands(std::vector<BufferId> buffers, std::span<const PixelOp> ops);
+
 void add_pixel_op(Builder& builder, PixelOp op);
 
 }  // namespace hyps::engine

@@ -27,7 +27,7 @@ HYPS_INLINE void write_levels(std::int8_t* __restrict y, const std::int32_t* pro
 }
 
 void add_by_onednn(Builder& builder, const Operation& op, const ConvolutionForm& form,
-                   const PixelMap& x, const PixelMap& y, const std::optional<PixelOp>& lookup) {
+                   const PixelMap& x, const PixelMap& y, const std::vector<PixelOp>& epilogue) {
   const auto& kernel = std::get<cnn::IntegerConvKernel>(op.kernel);
   const auto& constants = builder.graph().weights;
   const BufferId biases = builder.constant(constants.at(op.inputs[2]).f32());
@@ -55,24 +55,24 @@ void add_by_onednn(Builder& builder, const Operation& op, const ConvolutionForm&
         write_levels(to + i * stride, products + i * count, offsets.data(), factors, count,
                      quantiser);
     });
-    if (lookup) lookup->run(addresses, patch);
+    for (const PixelOp& one : epilogue) one.run(addresses, patch);
   };
   add_product(builder, Int8Library::onednn, level_windows(form, x, kernel.input.zero_point),
-              constants.at(op.inputs[1]), finish, {y.buffer, biases, multipliers});
+              constants.at(op.inputs[1]), finish,
+              with_operands({y.buffer, biases, multipliers}, epilogue));
 }
 
 }  // namespace
 
 void add_level_convolution(Builder& builder, const Operation& op, Levels x, const Levels& y,
-                           const std::optional<cnn::Quantiser>& next, Int8Library library) {
+                           const LevelEpilogue& epilogue_for, Int8Library library) {
   const auto& kernel = std::get<cnn::IntegerConvKernel>(op.kernel);
   const auto& constants = builder.graph().weights;
   const cnn::Tensor& weights = constants.at(op.inputs[1]);
   ConvolutionForm form = convolution_form(kernel.conv, builder.shape(op.inputs[0]), weights.shape);
   form.x_stride = x.stride;
   if (library == Int8Library::onednn && form.groups == 1 && is_exact_in_onednn(builder, weights)) {
-    return add_by_onednn(builder, op, form, x.map(), y.map(),
-                         next ? std::optional(requantising(y, y, *next)) : std::nullopt);
+    return add_by_onednn(builder, op, form, x.map(), y.map(), epilogue_for({0, y.channels}));
   }
   if (gains_from_gathering(form)) {
     x = add_gathering(builder, x, form, static_cast<std::int8_t>(kernel.input.zero_point));
@@ -90,12 +90,9 @@ void add_level_convolution(Builder& builder, const Operation& op, Levels x, cons
       with.biases.push_back(static_cast<std::int32_t>(constants.at(op.inputs[2]).f32()[m]));
       with.multipliers.push_back(constants.at(op.inputs[3]).f32()[m]);
     }
-    const Levels part = y.part(outputs.begin, outputs.size());
-    std::vector<PixelOp> epilogue;
-    if (next) epilogue.push_back(requantising(part, part, *next));
-    add_integer_convolution(builder, form, x.map(), part.map(),
-                            pack_int8(builder, weights, outputs), std::move(with),
-                            std::move(epilogue));
+    const BufferId packed = pack_int8(builder, weights, outputs);
+    add_integer_convolution(builder, form, x.map(), y.part(outputs.begin, outputs.size()).map(),
+                            packed, std::move(with), epilogue_for(outputs));
   }
 }
 

@@ -2,7 +2,7 @@
 // library.
 #pragma once
 
-#include <optional>
+#include <functional>
 
 #include "common/model/engine/integer/levels.hpp"
 #include "common/model/engine/integer/product.hpp"
@@ -10,8 +10,10 @@
 
 namespace hyps::engine {
 
-// With `next`, each result is then rounded to that quantiser's levels while it is in the cache.
+// Gives the operations for these channels of the result. They run while it is in the cache.
+using LevelEpilogue = std::function<std::vector<PixelOp>(const cnn::Range& channels)>;
+
 void add_level_convolution(Builder& builder, const Operation& op, Levels x, const Levels& y,
-                           const std::optional<cnn::Quantiser>& next, Int8Library library);
+                           const LevelEpilogue& epilogue_for, Int8Library library);
 
 }  // namespace hyps::engine

@@ -82,12 +82,8 @@ class DynamicLayer {
       });
       for (const PixelOp& op : epilogue) op.run(addresses, patch);
     };
-    std::vector used{y_.buffer, residual.buffer, biases, scales};
-    for (const PixelOp& op : epilogue) {
-      for (const PixelMap& map : op.operands) used.push_back(map.buffer);
-    }
     add_product(builder_, library, rounded_windows(form_, x_, /*is_signed=*/false), operand(1),
-                finish, used);
+                finish, with_operands({y_.buffer, residual.buffer, biases, scales}, epilogue));
   }
 
   // XNNPACK divides the work itself, so all rows are rounded first.

@@ -77,13 +77,50 @@ bool IntegerEmitter::emit(const Operation& op, const cnn::IntegerConvKernel& ker
   const Levels x = to_levels(op.inputs[0], kernel.input);
   Levels y = new_levels(builder_, builder_.shape(op.outputs[0]), kernel.output.values());
   const std::string result = absorb_tables(op.outputs[0], y.values);
+  if (emit_with_residual(op, x, y, result)) return true;
   // The lookup that the next convolution needs is done while the results are in the cache.
   auto next = readers_.convolution_input(result);
   if (next && (y.values == next->values() || !is_lossless(y.values, *next))) next.reset();
-  add_level_convolution(builder_, op, x, y, next, library_);
+  const auto epilogue_for = [&](const cnn::Range& channels) {
+    const Levels part = y.part(channels.begin, channels.size());
+    return next ? std::vector{requantising(part, part, *next)} : std::vector<PixelOp>();
+  };
+  add_level_convolution(builder_, op, x, y, epilogue_for, library_);
   if (next) y.values = next->values();
   define(result, {y});
   return true;
+}
+
+bool IntegerEmitter::emit_with_residual(const Operation& conv, const Levels& x, Levels y,
+                                        const std::string& result) {
+  const Operation* sum = readers_.only<cnn::BinaryKernel>(result);
+  const auto quantiser = sum == nullptr ? std::nullopt : rounding_of_pairs(*sum);
+  if (!quantiser ||
+      std::get<cnn::BinaryKernel>(sum->kernel).function != cnn::BinaryKernel::Function::add)
+    return false;
+  const auto residual = maps_.find(sum->inputs[sum->inputs[0] == result ? 1 : 0]);
+  if (residual == maps_.end() || residual->second.size() != 1) return false;
+  const auto epilogue_for = [&](const cnn::Range& channels) {
+    const Levels own = y.part(channels.begin, channels.size());
+    const Levels other = residual->second[0].part(channels.begin, channels.size());
+    const auto by_vectors = adding_to(own, other, *quantiser);
+    return std::vector{by_vectors ? *by_vectors
+                                  : combining(builder_, own, own, other, std::plus(), *quantiser)};
+  };
+  add_level_convolution(builder_, conv, x, y, epilogue_for, library_);
+  absorbed_.insert(sum);
+  y.values = quantiser->values();
+  define(sum->outputs[0], {y});
+  return true;
+}
+
+std::optional<cnn::Quantiser> IntegerEmitter::rounding_of_pairs(const Operation& op) const {
+  constexpr std::int64_t kMinElements = 1 << 12;  // Fewer do not pay for a table of 64 KB.
+  if (op.inputs.size() != 2 || builder_.shape(op.inputs[0]) != builder_.shape(op.inputs[1]) ||
+      cnn::element_count(builder_.shape(op.outputs[0])) < kMinElements) {
+    return std::nullopt;
+  }
+  return readers_.rounding(op.outputs[0]);
 }
 
 bool IntegerEmitter::emit(const Operation& op, const cnn::QuantiseKernel& kernel) {
@@ -196,22 +233,14 @@ bool IntegerEmitter::emit(const Operation& op, const cnn::ReduceKernel& /*kernel
 }
 
 bool IntegerEmitter::emit(const Operation& op, const cnn::BinaryKernel& kernel) {
-  constexpr std::int64_t kMinElements = 1 << 12;  // Fewer do not pay for a table of 64 KB.
-  const cnn::Shape& shape = builder_.shape(op.outputs[0]);
-  const auto quantiser = readers_.rounding(op.outputs[0]);
+  const auto quantiser = rounding_of_pairs(op);
   const auto combine = arithmetic_of(kernel.function);
-  if (!quantiser || !combine || op.inputs.size() != 2 || !has_levels(op.inputs) ||
-      builder_.shape(op.inputs[0]) != builder_.shape(op.inputs[1]) ||
-      cnn::element_count(shape) < kMinElements) {
-    return false;
-  }
-  const Levels y = new_levels(builder_, shape, quantiser->values());
+  if (!quantiser || !combine || !has_levels(op.inputs)) return false;
+  const Levels y = new_levels(builder_, builder_.shape(op.outputs[0]), quantiser->values());
   for_common_ranges(maps_.at(op.inputs[0]), maps_.at(op.inputs[1]),
                     [&](std::int64_t begin, const Levels& a, const Levels& b) {
                       const Levels part = y.part(begin, a.channels);
-                      if (kernel.function != cnn::BinaryKernel::Function::add ||
-                          !add_level_sum(builder_, part, a, b, *quantiser))
-                        add_combining(builder_, part, a, b, combine, *quantiser);
+                      add_pixel_op(builder_, combining(builder_, part, a, b, combine, *quantiser));
                     });
   define(op.outputs[0], {y});
   return true;

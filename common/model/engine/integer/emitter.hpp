@@ -39,6 +39,11 @@ class IntegerEmitter {
     return false;
   }
 
+  // Runs the sum that alone reads a convolution's result in its epilogue, if there is such a sum.
+  bool emit_with_residual(const Operation& conv, const Levels& x, Levels y,
+                          const std::string& result);
+  // The quantiser of a binary operation's result, if the operation is worth running on levels.
+  [[nodiscard]] std::optional<cnn::Quantiser> rounding_of_pairs(const Operation& op) const;
   // Applies the tables that alone read `value` to `values`, and returns the name of the result.
   // Their operations are then skipped.
   std::string absorb_tables(std::string value, std::vector<float>& values);

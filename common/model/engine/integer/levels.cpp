@@ -138,7 +138,7 @@ std::optional<Quantiser> linear_form(const std::vector<float>& values) {
 
 // Comparing each term with a bound that it never exceeds keeps the compiler from fusing its product
 // with the sum, which would round differently from the reference.
-HYPS_INLINE void sum_levels(std::int8_t* __restrict y, const std::int8_t* a, const std::int8_t* b,
+HYPS_INLINE void add_levels(std::int8_t* __restrict y, const std::int8_t* addend,
                             std::int64_t count, const std::array<Quantiser, 3> quantisers) {
   const auto term = [](const Quantiser& quantiser, int level) {
     const float value = quantiser.value_of(level);
@@ -146,7 +146,7 @@ HYPS_INLINE void sum_levels(std::int8_t* __restrict y, const std::int8_t* a, con
     return value < bound ? value : bound;
   };
   for (std::int64_t i = 0; i < count; ++i)
-    y[i] = quantisers[0].level_of(term(quantisers[1], a[i]) + term(quantisers[2], b[i]));
+    y[i] = quantisers[0].level_of(term(quantisers[1], y[i]) + term(quantisers[2], addend[i]));
 }
 
 }  // namespace
@@ -224,8 +224,8 @@ Levels sorted(Builder& builder, const Levels& levels) {
   return result;
 }
 
-void add_combining(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
-                   const std::function<float(float, float)>& combine, const Quantiser& quantiser) {
+PixelOp combining(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
+                  const std::function<float(float, float)>& combine, const Quantiser& quantiser) {
   constexpr std::size_t kLevels = Quantiser::kLevels;
   const BufferId table = builder.constant(kLevels * kLevels, [&](std::byte* entry) {
     for (std::size_t i = 0; i < kLevels * kLevels; ++i) {
@@ -248,30 +248,29 @@ void add_combining(Builder& builder, const Levels& to, const Levels& a, const Le
       }
     }
   };
-  add_pixel_op(builder, {"int8 arithmetic", kMoveCost, {maps[0], maps[1], maps[2], {table}}, run});
+  return {"int8 arithmetic", kMoveCost, {maps[0], maps[1], maps[2], {table}}, run};
 }
 
-bool add_level_sum(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
-                   const Quantiser& quantiser) {
-  const auto left = linear_form(a.values);
-  const auto right = linear_form(b.values);
-  if (!left || !right || widest_vector() == 4) return false;
-  const std::array maps{to.map(), a.map(), b.map()};
+std::optional<PixelOp> adding_to(const Levels& sum, const Levels& addend,
+                                 const Quantiser& quantiser) {
+  const auto left = linear_form(sum.values);
+  const auto right = linear_form(addend.values);
+  if (!left || !right || widest_vector() == 4) return std::nullopt;
+  const std::array maps{sum.map(), addend.map()};
   const std::array quantisers{quantiser, *left, *right};
   const auto run = [=](const Addresses& addresses, const MapPatch& patch) {
-    const bool is_dense = std::ranges::count(maps, patch.channels.size(), &PixelMap::stride) == 3;
+    const bool is_dense = std::ranges::count(maps, patch.channels.size(), &PixelMap::stride) == 2;
     const std::int64_t pixels = is_dense ? patch.pixels.size() : 1;
-    for (std::int64_t pixel = patch.pixels.begin; pixel < patch.pixels.end; pixel += pixels) {
-      const auto at = [&](std::size_t k) {
-        return reinterpret_cast<std::int8_t*>(maps[k].at(addresses, pixel, patch.channels.begin));
-      };
-      vectorised([&]<int>() {
-        sum_levels(at(0), at(1), at(2), pixels * patch.channels.size(), quantisers);
-      });
-    }
+    vectorised([&]<int>() {
+      for (std::int64_t pixel = patch.pixels.begin; pixel < patch.pixels.end; pixel += pixels) {
+        const auto at = [&](const PixelMap& map) {
+          return reinterpret_cast<std::int8_t*>(map.at(addresses, pixel, patch.channels.begin));
+        };
+        add_levels(at(maps[0]), at(maps[1]), pixels * patch.channels.size(), quantisers);
+      }
+    });
   };
-  add_pixel_op(builder, {"int8 arithmetic", kMoveCost, {maps[0], maps[1], maps[2]}, run});
-  return true;
+  return PixelOp{"int8 arithmetic", kMoveCost, {maps[0], maps[1]}, run};
 }
 
 void add_dequantising(Builder& builder, const Place& to, const Levels& from) {

@@ -44,13 +44,13 @@ void add_quantising_planes(Builder& builder, const Levels& to, const Place& from
 // Returns the same elements with ascending values. REQUIRES: no value is NaN.
 Levels sorted(Builder& builder, const Levels& levels);
 // Rounds combine(a, b), by a table of all pairs of levels.
-void add_combining(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
-                   const std::function<float(float, float)>& combine,
-                   const cnn::Quantiser& quantiser);
-// The same for a sum, by vector arithmetic. Returns false, having added nothing, where the table is
-// faster or the values are not evenly spaced.
-bool add_level_sum(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
-                   const cnn::Quantiser& quantiser);
+PixelOp combining(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
+                  const std::function<float(float, float)>& combine,
+                  const cnn::Quantiser& quantiser);
+// The same for a sum in place, by vector arithmetic. There is none where the table is faster, or
+// the values are not evenly spaced.
+std::optional<PixelOp> adding_to(const Levels& sum, const Levels& addend,
+                                 const cnn::Quantiser& quantiser);
 
 // Returns a map with one pixel for each window of the convolution, which holds that window's
 // elements. REQUIRES: x has no gaps, and the form has one group and no dilation.

@@ -50,6 +50,15 @@ class WindowWalker {
   template <typename Visit>
   HYPS_INLINE void for_each_run(const Visit& visit) const {
     const std::int64_t taps = form_.kernel.width;
+    if (has_dense_rows_ && !has_padding()) {
+      const std::int64_t length = taps * form_.inputs;
+      const std::int64_t step = form_.dilations.height * form_.x.width * form_.x_stride;
+      std::int64_t from =
+          ((image_ * form_.x.height + top()) * form_.x.width + left()) * form_.x_stride;
+      for (std::int64_t i = 0; i < form_.kernel.height; ++i, from += step)
+        visit(i * length, from, length);
+      return;
+    }
     const std::int64_t begin = has_dense_rows_ ? std::max<std::int64_t>(-left(), 0) : 0;
     const std::int64_t end = has_dense_rows_ ? std::min(taps, form_.x.width - left()) : taps;
     const std::int64_t together = has_dense_rows_ ? end - begin : 1;

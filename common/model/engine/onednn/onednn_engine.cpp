@@ -28,7 +28,7 @@ namespace hyps::engine {
 namespace {
 
 // Rises whenever the same graph is packed otherwise than before.
-constexpr int kLayoutVersion = 13;
+constexpr int kLayoutVersion = 14;
 
 Kernels requested(Kernels kernels) {
   const char* name = std::getenv("HYPS_ENGINE");  // NOLINT(concurrency-mt-unsafe): nobody sets it

@@ -186,9 +186,7 @@ void add_convolution(Builder& builder, ConvolutionForm form, const PixelMap& x, 
     used.push_back(builder.constant(bias));
     constants.bias = builder.buffers[used.back()].constant;
   }
-  for (const PixelOp& op : epilogue) {
-    for (const PixelMap& operand : op.operands) used.push_back(operand.buffer);
-  }
+  used = with_operands(std::move(used), epilogue);
   builder.add(std::make_unique<ConvolutionStep>(with_merged_columns(form), x, y, constants,
                                                 std::move(epilogue)),
               used, form.is_half ? "xnnpack fp16" : "xnnpack");
@@ -220,9 +218,10 @@ void add_integer_convolution(Builder& builder, const ConvolutionForm& form, cons
                              std::vector<PixelOp> epilogue) {
   const auto& buffer = builder.buffers[weights];
   ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, {}, std::move(with)};
+  const auto used = with_operands({x.buffer, y.buffer, weights}, epilogue);
   builder.add(
       std::make_unique<ConvolutionStep>(form, x, y, std::move(constants), std::move(epilogue)),
-      std::vector{x.buffer, y.buffer, weights}, "xnnpack int8");
+      used, "xnnpack int8");
 }
 
 void add_dynamic_product(Builder& builder, const PixelMap& rows, const PixelMap& y,
@@ -235,10 +234,7 @@ void add_dynamic_product(Builder& builder, const PixelMap& rows, const PixelMap&
   form.y_stride = y.stride;
   form.least = limits.least;
   form.most = limits.most;
-  std::vector used{rows.buffer, y.buffer, weights, with.row_scales};
-  for (const PixelOp& op : epilogue) {
-    for (const PixelMap& operand : op.operands) used.push_back(operand.buffer);
-  }
+  const auto used = with_operands({rows.buffer, y.buffer, weights, with.row_scales}, epilogue);
   const auto& buffer = builder.buffers[weights];
   ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, {}, {}, std::move(with)};
   builder.add(
