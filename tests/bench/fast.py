@@ -7,6 +7,7 @@ packages onnx, onnxruntime and openvino, and `write_int8` beside `hyps`.
 """
 import argparse
 import contextlib
+import itertools
 import json
 import os
 import shutil
@@ -120,6 +121,7 @@ def peers_of(name):
 def speed(names, rounds):
     """Each figure is the least of all runs, which suffers least from a shared machine."""
     runs = 6
+    cpus = os.sched_getaffinity(0)
     print_row("ms on one thread", "fp32", "--fast", "With --calibrate", "Fastest peer", "Its name")
     print_row(*["---"] * 6)
     for name in (name for name in names if name != "YOLOX-nano"):
@@ -128,14 +130,16 @@ def speed(names, rounds):
             files.append(int8_file(name, "_calibrated", "--calibrate", folder_of("0", HALVES[0])))
         peers, inputs = peers_of(name), noise_for(files[0])
         times = defaultdict(list)
-        for _ in range(rounds):
+        for cpu in itertools.islice(itertools.cycle(cpus), rounds):
+            os.sched_setaffinity(0, [cpu])  # A virtual machine's processors differ in their load.
             for file in files:
                 times[file].append(json.loads(output_of(
-                    BIN / "hyps", "bench", file, "--threads", 1, "--runs", runs, "-o", "json"
-                ))[0]["least_ms"])
+                    BIN / "hyps", "bench", file, "--threads", 1, "--runs", runs, "-o", "json",
+                    *(["--fast"] if file != files[0] else [])))[0]["least_ms"])
             for peer, run in peers.items():
                 times[peer] += [1000 * seconds for seconds in
                                 timeit.repeat(lambda: run(inputs), number=1, repeat=runs)]
+        os.sched_setaffinity(0, cpus)
         least = {side: f"{min(all_ms):.1f}" for side, all_ms in times.items()}
         print(name, least, file=sys.stderr)
         best = min(peers, key=lambda peer: min(times[peer]))

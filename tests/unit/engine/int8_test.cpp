@@ -7,6 +7,7 @@
 #include "common/base/file.hpp"
 #include "common/model/cnn/dynamic_layers.hpp"
 #include "common/model/engine/integer/multiplier.hpp"
+#include "common/model/engine/integer/product.hpp"
 #include "graphs.hpp"
 
 namespace hyps::engine::test {
@@ -50,11 +51,20 @@ void expect_right_with_any_threads(Net& net, const std::string& y) {
       same_bits(run_with(*alone, graph, inputs), run_with(*make_onednn_engine(3), graph, inputs)));
 }
 
-std::set<std::string> steps_of(const cnn::Graph& graph, const std::vector<cnn::Tensor>& inputs) {
+double mean_distance(std::span<const float> a, std::span<const float> b) {
+  const auto distance = [](double x, double y) { return std::abs(x - y); };
+  return std::inner_product(a.begin(), a.end(), b.begin(), 0.0, std::plus(), distance) /
+         static_cast<double>(a.size());
+}
+
+// The nodes that have a step whose label contains the text.
+std::set<std::string> steps_of(const cnn::Graph& graph, const std::vector<cnn::Tensor>& inputs,
+                               std::string_view text = "") {
   std::set<std::string> steps;
   OneDnnOptions options;
+  options.threads = 1;
   options.after_step = [&](const std::string& step) {
-    steps.insert(step.substr(0, step.find(':')));
+    if (step.contains(text)) steps.insert(step.substr(0, step.find(':')));
   };
   run_with(*make_onednn_engine(options), graph, inputs);
   return steps;
@@ -94,12 +104,8 @@ TEST(Int8, InexactDynamicConvolutionsAreCloseToTheFloats) {
     const auto inexact = run_with(*engine, int8, inputs);
     EXPECT_EQ(same_bits(inexact, exact), has_dot_products());
     EXPECT_TRUE(same_bits(inexact, run_with(*make_onednn_engine(3), int8, inputs)));
-    const auto squared_error = [&](const std::vector<cnn::Tensor>& actual) {
-      return std::inner_product(actual[0].f32().begin(), actual[0].f32().end(),
-                                expected[0].f32().begin(), 0.0, std::plus(),
-                                [](double a, double b) { return (a - b) * (a - b); });
-    };
-    EXPECT_LE(squared_error(inexact), squared_error(exact));
+    EXPECT_LE(mean_distance(inexact[0].f32(), expected[0].f32()),
+              mean_distance(exact[0].f32(), expected[0].f32()));
   }
 }
 
@@ -144,6 +150,62 @@ TEST(Int8, IntegerConvolutionsAndTheirSumHaveTheBitsOfTheReference) {
     const auto inputs = net.inputs();
     EXPECT_TRUE(same_bits(run_with(*make_onednn_engine(2), graph, inputs),
                           cnn::run_reference(graph, inputs).value()));
+  }
+}
+
+// Two residual blocks. The second one's input is also an output if `keeps_residual` is set.
+cnn::Graph residual_blocks(Net& net, bool keeps_residual) {
+  Random& random = net.random();
+  const std::int64_t channels = one_of(random, {16, 22, 64});
+  const auto convolve = [&](const std::string& x, std::int64_t taps, std::int64_t stride,
+                            std::int64_t input_zero, std::int64_t output_zero) {
+    const auto each = [&](float value) {
+      return net.constant(cnn::Tensor::floats(
+          {channels}, std::vector<float>(static_cast<std::size_t>(channels), value)));
+    };
+    const float multiplier = 0.02F / std::sqrt(static_cast<float>(channels * taps * taps));
+    const auto w = net.constant(int8_weights(random, {channels, channels, taps, taps}, 64));
+    return net.add("IntegerConv", {x, w, each(300), each(multiplier)},
+                   {{"scale", 0.01F},
+                    {"zero_point", input_zero},
+                    {"output_scale", 0.01F},
+                    {"output_zero_point", output_zero},
+                    {"strides", Ints(2, stride)},
+                    {"pads", Ints(4, taps / 2)}});
+  };
+  constexpr std::int64_t kRelu = cnn::Quantiser::kLowest;
+  auto x = convolve(net.input({1, channels, 61, 70}), 1, 1, random.between(-20, 20), kRelu);
+  x = convolve(x, 3, random.between(1, 2), kRelu, kRelu);
+  for (int block = 0; block < 2; ++block) {
+    if (block == 1 && keeps_residual) net.output(x);
+    const auto y = convolve(convolve(x, 3, 1, kRelu, kRelu), 1, 1, kRelu, random.between(-20, 20));
+    x = net.add("Quantise", {net.add("Add", {x, y})}, {{"scale", 0.01F}, {"zero_point", kRelu}});
+  }
+  net.output(x);
+  return net.graph().value();
+}
+
+TEST(Int8, FusedConvolutionsAreWithinRoundingOfTheReference) {
+  for (std::uint64_t seed = 0; seed < 8; ++seed) {
+    SCOPED_TRACE(seed);
+    Net net(seed);
+    cnn::Graph graph = residual_blocks(net, seed % 2 == 1);
+    const auto inputs = net.inputs();
+    const auto expected = run_with(*make_onednn_engine(1), graph, inputs);
+    const std::size_t exact_steps = steps_of(graph, inputs, " int8").size();
+    graph.may_skip_rounding = true;
+    const auto actual = run_with(*make_onednn_engine(1), graph, inputs);
+    EXPECT_TRUE(same_bits(actual, run_with(*make_onednn_engine(3), graph, inputs)));
+    for (std::size_t i = 0; i < actual.size(); ++i) {
+      const auto values = expected[i].f32();
+      EXPECT_GT(mean_distance(values, std::vector<float>(values.size())), 0.1);
+      EXPECT_LT(mean_distance(values, actual[i].f32()), 0.01);  // This is one level.
+    }
+    // Only the sum whose residual is kept still needs a step.
+    const bool is_fused =
+        int8_library(/*prefers_xnnpack=*/make_onednn_engine(1)->packer().contains("XNNPACK")) ==
+        Int8Library::onednn;
+    EXPECT_EQ(steps_of(graph, inputs, " int8").size(), is_fused ? seed % 2 : exact_steps);
   }
 }
 

@@ -6,6 +6,7 @@
 #include "common/model/engine/executor/maps.hpp"
 #include "common/model/engine/integer/convolution.hpp"
 #include "common/model/engine/integer/dynamic.hpp"
+#include "common/model/engine/integer/fused.hpp"
 #include "common/model/engine/integer/softmax.hpp"
 #include "common/model/engine/native/kernels.hpp"
 #include "common/model/engine/xnnpack/kernels.hpp"
@@ -74,13 +75,19 @@ bool IntegerEmitter::has_levels(const std::vector<std::string>& values) const {
 }
 
 bool IntegerEmitter::emit(const Operation& op, const cnn::IntegerConvKernel& kernel) {
-  const Levels x = to_levels(op.inputs[0], kernel.input);
-  Levels y = new_levels(builder_, builder_.shape(op.outputs[0]), kernel.output.values());
-  const std::string result = absorb_tables(op.outputs[0], y.values);
-  if (emit_with_residual(op, x, y, result)) return true;
+  std::vector<float> values = kernel.output.values();
+  const std::string result = absorb_tables(op.outputs[0], values);
   // The lookup that the next convolution needs is done while the results are in the cache.
   auto next = readers_.convolution_input(result);
-  if (next && (y.values == next->values() || !is_lossless(y.values, *next))) next.reset();
+  if (next && (values == next->values() || !is_lossless(values, *next))) next.reset();
+  if (builder_.graph().may_skip_rounding && library_ == Int8Library::onednn && !next &&
+      suits_fused(builder_, op)) {
+    emit_fused(op, result, std::move(values));
+    return true;
+  }
+  const Levels x = to_levels(op.inputs[0], kernel.input);
+  Levels y = new_levels(builder_, builder_.shape(op.outputs[0]), std::move(values));
+  if (emit_with_residual(op, x, y, result)) return true;
   const auto epilogue_for = [&](const cnn::Range& channels) {
     const Levels part = y.part(channels.begin, channels.size());
     return next ? std::vector{requantising(part, part, *next)} : std::vector<PixelOp>();
@@ -91,26 +98,67 @@ bool IntegerEmitter::emit(const Operation& op, const cnn::IntegerConvKernel& ker
   return true;
 }
 
-bool IntegerEmitter::emit_with_residual(const Operation& conv, const Levels& x, Levels y,
-                                        const std::string& result) {
-  const Operation* sum = readers_.only<cnn::BinaryKernel>(result);
+std::optional<IntegerEmitter::Sum> IntegerEmitter::sum_after(const std::string& value) const {
+  const Operation* sum = readers_.only<cnn::BinaryKernel>(value);
   const auto quantiser = sum == nullptr ? std::nullopt : rounding_of_pairs(*sum);
   if (!quantiser ||
       std::get<cnn::BinaryKernel>(sum->kernel).function != cnn::BinaryKernel::Function::add)
-    return false;
-  const auto residual = maps_.find(sum->inputs[sum->inputs[0] == result ? 1 : 0]);
-  if (residual == maps_.end() || residual->second.size() != 1) return false;
+    return std::nullopt;
+  const auto residual = maps_.find(sum->inputs[sum->inputs[0] == value ? 1 : 0]);
+  if (residual == maps_.end() || residual->second.size() != 1) return std::nullopt;
+  return Sum{sum, residual->second[0], *quantiser};
+}
+
+bool IntegerEmitter::may_overwrite(const Sum& sum, const Operation& conv) const {
+  // The program is an array, so earlier operations have lower addresses.
+  const auto is_done = [&](const Operation* reader) {
+    return reader != nullptr && (reader <= &conv || reader == sum.op || absorbed_.contains(reader));
+  };
+  return std::ranges::all_of(maps_, [&](const auto& map) {
+    return std::ranges::count(map.second, sum.residual.buffer, &Levels::buffer) == 0 ||
+           std::ranges::all_of(readers_.of(map.first), is_done);
+  });
+}
+
+void IntegerEmitter::emit_fused(const Operation& conv, const std::string& result,
+                                std::vector<float> values) {
+  const auto& kernel = std::get<cnn::IntegerConvKernel>(conv.kernel);
+  const auto known = maps_.find(conv.inputs[0]);
+  const bool is_one_map = known != maps_.end() && known->second.size() == 1;
+  const Levels x =
+      as_unsigned(builder_, is_one_map ? known->second[0] : to_levels(conv.inputs[0], kernel.input),
+                  kernel.input);
+  auto sum = values == kernel.output.values() ? sum_after(result) : std::nullopt;
+  const auto residual = sum ? linear_form(with_halves_swapped(sum->residual.values)) : std::nullopt;
+  if (sum && residual && sum->residual.stride == sum->residual.channels &&
+      sum->residual.buffer != x.buffer && may_overwrite(*sum, conv)) {
+    add_fused(builder_, conv, x, sum->residual, FusedSum{*residual, sum->quantiser});
+    absorbed_.insert(sum->op);
+    sum->residual.values = with_halves_swapped(sum->quantiser.values());
+    return define(sum->op->outputs[0], {sum->residual});
+  }
+  const Levels y =
+      new_levels(builder_, builder_.shape(conv.outputs[0]), with_halves_swapped(std::move(values)));
+  add_fused(builder_, conv, x, y, std::nullopt);
+  define(result, {y});
+}
+
+bool IntegerEmitter::emit_with_residual(const Operation& conv, const Levels& x, Levels y,
+                                        const std::string& result) {
+  const auto sum = sum_after(result);
+  if (!sum) return false;
+  const cnn::Quantiser& quantiser = sum->quantiser;
   const auto epilogue_for = [&](const cnn::Range& channels) {
     const Levels own = y.part(channels.begin, channels.size());
-    const Levels other = residual->second[0].part(channels.begin, channels.size());
-    const auto by_vectors = adding_to(own, other, *quantiser);
+    const Levels other = sum->residual.part(channels.begin, channels.size());
+    const auto by_vectors = adding_to(own, other, quantiser);
     return std::vector{by_vectors ? *by_vectors
-                                  : combining(builder_, own, own, other, std::plus(), *quantiser)};
+                                  : combining(builder_, own, own, other, std::plus(), quantiser)};
   };
   add_level_convolution(builder_, conv, x, y, epilogue_for, library_);
-  absorbed_.insert(sum);
-  y.values = quantiser->values();
-  define(sum->outputs[0], {y});
+  absorbed_.insert(sum->op);
+  y.values = quantiser.values();
+  define(sum->op->outputs[0], {y});
   return true;
 }
 
@@ -322,8 +370,7 @@ Place IntegerEmitter::to_plain_floats(const std::string& value) {
     Levels packed = new_levels(builder_, column, part.values);
     add_packing(builder_, packed.buffer, part, 1);
     // Packing flips the sign bit of each level.
-    std::rotate(packed.values.begin(), packed.values.begin() - cnn::Quantiser::kLowest,
-                packed.values.end());
+    packed.values = with_halves_swapped(packed.values);
     add_dequantising(builder_, {floats.buffer, channels_last(column), offset}, packed);
     offset += static_cast<std::size_t>(packed.pixels) * sizeof(float);
   }

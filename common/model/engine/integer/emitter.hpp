@@ -24,6 +24,11 @@ class IntegerEmitter {
 
  private:
   using Parts = std::vector<Levels>;
+  struct Sum {
+    const Operation* op = nullptr;
+    Levels residual;
+    cnn::Quantiser quantiser;
+  };
 
   bool emit(const Operation& op, const cnn::IntegerConvKernel& kernel);
   bool emit(const Operation& op, const cnn::QuantiseKernel& kernel);
@@ -39,7 +44,13 @@ class IntegerEmitter {
     return false;
   }
 
-  // Runs the sum that alone reads a convolution's result in its epilogue, if there is such a sum.
+  // The sum that alone reads the value, if its other term is ready.
+  [[nodiscard]] std::optional<Sum> sum_after(const std::string& value) const;
+  // Whether nothing after the convolution, except the sum, reads the residual's memory.
+  [[nodiscard]] bool may_overwrite(const Sum& sum, const Operation& conv) const;
+  // `values` is the table of `result`, which is the convolution's output after absorb_tables().
+  void emit_fused(const Operation& conv, const std::string& result, std::vector<float> values);
+  // Runs the sum after a convolution in its epilogue, if there is one.
   bool emit_with_residual(const Operation& conv, const Levels& x, Levels y,
                           const std::string& result);
   // The quantiser of a binary operation's result, if the operation is worth running on levels.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "common/model/engine/executor/loop_nest.hpp"
 #include "common/model/engine/executor/maps.hpp"
@@ -113,6 +114,8 @@ void look_up(Runs<std::int8_t, std::int8_t> runs, const ByteTable& table) {
 std::size_t flip_sign(std::size_t index) { return index ^ (Quantiser::kLevels / 2); }
 
 PixelOp looking_up(const PixelMap& to, const PixelMap& from, const ByteTable& table) {
+  const bool flips_sign =
+      std::ranges::equal(table, std::views::iota(std::size_t{0}, table.size()), {}, {}, flip_sign);
   const auto run = [=](const Addresses& addresses, const MapPatch& patch) {
     const auto& [pixels, channels] = patch;
     const bool is_dense = to.stride == channels.size() && from.stride == channels.size();
@@ -120,20 +123,18 @@ PixelOp looking_up(const PixelMap& to, const PixelMap& from, const ByteTable& ta
       return reinterpret_cast<std::int8_t*>(
           map.at(addresses, patch.pixels.begin, patch.channels.begin));
     };
-    look_up({at(to), at(from), is_dense ? 1 : pixels.size(),
-             channels.size() * (is_dense ? pixels.size() : 1), to.stride, from.stride},
-            table);
+    const Runs<std::int8_t, std::int8_t> runs{at(to),
+                                              at(from),
+                                              is_dense ? 1 : pixels.size(),
+                                              channels.size() * (is_dense ? pixels.size() : 1),
+                                              to.stride,
+                                              from.stride};
+    if (!flips_sign || runs.to == runs.from) return look_up(runs, table);
+    vectorised([&]<int>() {
+      convert_each(runs, [](std::int8_t level) { return static_cast<std::int8_t>(level ^ -128); });
+    });
   };
   return {"lookup", kMoveCost, {to, from}, run};
-}
-
-// The quantiser whose values these are, if there is one.
-std::optional<Quantiser> linear_form(const std::vector<float>& values) {
-  const auto zero = std::ranges::find(values, 0.0F);
-  if (zero == values.end()) return std::nullopt;
-  const Quantiser quantiser{zero == values.begin() ? zero[1] : -zero[-1],
-                            static_cast<int>(zero - values.begin()) + Quantiser::kLowest};
-  return quantiser.values() == values ? std::optional(quantiser) : std::nullopt;
 }
 
 // Comparing each term with a bound that it never exceeds keeps the compiler from fusing its product
@@ -150,6 +151,19 @@ HYPS_INLINE void add_levels(std::int8_t* __restrict y, const std::int8_t* addend
 }
 
 }  // namespace
+
+std::optional<Quantiser> linear_form(const std::vector<float>& values) {
+  const auto zero = std::ranges::find(values, 0.0F);
+  if (zero == values.end()) return std::nullopt;
+  const Quantiser quantiser{zero == values.begin() ? zero[1] : -zero[-1],
+                            static_cast<int>(zero - values.begin()) + Quantiser::kLowest};
+  return quantiser.values() == values ? std::optional(quantiser) : std::nullopt;
+}
+
+std::vector<float> with_halves_swapped(std::vector<float> values) {
+  std::ranges::rotate(values, values.begin() - Quantiser::kLowest);
+  return values;
+}
 
 bool is_lossless(const std::vector<float>& values, const Quantiser& quantiser) {
   return std::ranges::all_of(
@@ -208,6 +222,19 @@ PixelOp requantising(const Levels& to, const Levels& from, const Quantiser& quan
     table.at(flip_sign(i)) = static_cast<std::uint8_t>(quantiser.level_of(from.values[i]));
   }
   return looking_up(to.map(), from.map(), table);
+}
+
+Levels as_unsigned(Builder& builder, const Levels& from, const Quantiser& quantiser) {
+  std::vector<float> values = with_halves_swapped(quantiser.values());
+  if (from.values == values && from.stride == from.channels) return from;
+  ByteTable table{};
+  for (std::size_t i = 0; i < table.size(); ++i) {
+    table.at(flip_sign(i)) =
+        static_cast<std::uint8_t>(quantiser.level_of(from.values[i]) - Quantiser::kLowest);
+  }
+  Levels to = new_levels(builder, {1, from.channels, from.pixels}, std::move(values));
+  add_pixel_op(builder, looking_up(to.map(), from.map(), table));
+  return to;
 }
 
 Levels sorted(Builder& builder, const Levels& levels) {

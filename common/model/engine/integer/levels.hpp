@@ -29,6 +29,11 @@ struct Levels {
 // Whether the quantiser has a level for each of the values.
 bool is_lossless(const std::vector<float>& values, const cnn::Quantiser& quantiser);
 
+// The quantiser whose values these are, if there is one.
+std::optional<cnn::Quantiser> linear_form(const std::vector<float>& values);
+// The table for the same levels with their sign bits flipped, which makes them unsigned.
+std::vector<float> with_halves_swapped(std::vector<float> values);
+
 // New memory for a map of this shape.
 Levels new_levels(Builder& builder, const cnn::Shape& shape, std::vector<float> values);
 
@@ -41,6 +46,8 @@ PixelOp requantising(const Levels& to, const Levels& from, const cnn::Quantiser&
 // Reads a plain tensor of this many images.
 void add_quantising_planes(Builder& builder, const Levels& to, const Place& from,
                            std::int64_t images, const cnn::Quantiser& quantiser);
+// Returns the quantiser's levels, unsigned and without gaps.
+Levels as_unsigned(Builder& builder, const Levels& from, const cnn::Quantiser& quantiser);
 // Returns the same elements with ascending values. REQUIRES: no value is NaN.
 Levels sorted(Builder& builder, const Levels& levels);
 // Rounds combine(a, b), by a table of all pairs of levels.
