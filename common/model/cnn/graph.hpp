@@ -46,8 +46,8 @@ struct Graph {
   std::vector<Node> nodes;                // topological order
   std::map<std::string, Value> values;    // inputs and node outputs; filled by infer_shapes
   Precision precision = Precision::fp32;
-  // Whether an engine may multiply the input of a dynamic layer without rounding it, if that is
-  // faster. The results then differ between processors by more than their last bits.
+  // Whether an engine may leave out a rounding to int8, or round otherwise, where that is faster.
+  // The results then differ between processors by more than their last bits.
   bool may_skip_rounding = false;
   bool adapts = false;  // Its shapes are the largest ones, and images may be smaller (canvas.hpp).
 
