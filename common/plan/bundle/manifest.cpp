@@ -54,7 +54,6 @@ Result<Manifest> manifest_from(const nlohmann::json& json) {
   Manifest manifest;
   manifest.kind = json.at("kind").get<std::string>();
   manifest.partition = json.at("partition").get<std::string>();
-  manifest.plan = json.at("plan").get<std::string>();
   HYPS_TRY(manifest.inputs, values_from(json.at("inputs")));
   HYPS_TRY(manifest.outputs, values_from(json.at("outputs")));
   manifest.memory_bytes = json.at("memory_bytes").get<std::int64_t>();
@@ -81,7 +80,6 @@ nlohmann::json to_json(const std::vector<cnn::Value>& values) {
 Status write_manifest(const Manifest& manifest, const std::filesystem::path& file) {
   nlohmann::json json{{"kind", manifest.kind},
                       {"partition", manifest.partition},
-                      {"plan", manifest.plan},
                       {"inputs", to_json(manifest.inputs)},
                       {"outputs", to_json(manifest.outputs)},
                       {"memory_bytes", manifest.memory_bytes}};

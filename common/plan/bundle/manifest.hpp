@@ -15,7 +15,6 @@ namespace hyps::bundle {
 struct Manifest {
   std::string kind;  // partition::to_string(Kind)
   std::string partition;
-  std::string plan;
   std::vector<cnn::Value> inputs;
   std::vector<cnn::Value> outputs;
   std::int64_t memory_bytes = 0;

@@ -120,16 +120,11 @@ Digest pipeline_digest(const Pipeline& pipeline) {
   return digest_of(text);
 }
 
-Result<Manifest> begin_bundle(const partition::Plan& plan, const partition::Partition& part,
-                              const std::filesystem::path& dir) {
+Result<Manifest> begin_bundle(const partition::Partition& part, const std::filesystem::path& dir) {
   std::error_code error;
   std::filesystem::create_directories(dir, error);
   if (error) return Error{ErrorKind::io, "cannot create " + dir.string() + ": " + error.message()};
-  return Manifest{partition::to_string(part.kind),
-                  part.name.text,
-                  plan.id().text,
-                  part.inputs,
-                  part.outputs,
+  return Manifest{partition::to_string(part.kind), part.name.text, part.inputs, part.outputs,
                   part.memory_bytes()};
 }
 
@@ -216,7 +211,7 @@ Status write_pipeline(const Pipeline& pipeline, const partition::Plan& plan,
   for (std::size_t i = 0; i < plan.partitions.size(); ++i) {
     const partition::Partition& part = plan.partitions[i];
     const std::filesystem::path dir = folder / part.name.text;
-    HYPS_TRY(Manifest manifest, begin_bundle(plan, part, dir));
+    HYPS_TRY(Manifest manifest, begin_bundle(part, dir));
     if (part.kind == partition::Kind::region) {
       const Stage& stage = pipeline.stages[i / 2];
       // Replicas use one shape and no fp16, so that they can be compared.

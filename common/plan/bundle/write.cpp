@@ -135,7 +135,7 @@ Status write(const cnn::Graph& graph, const partition::Plan& plan, const Partiti
   }
   HYPS_CHECK(write_content(graph, plan, part, extras, dir));
   return write_manifest(
-      {partition::to_string(part.kind), part.name.text, plan.id().text, part.inputs,
+      {partition::to_string(part.kind), part.name.text, part.inputs,
        partition::as_task(part, /*reuses=*/false).outputs, part.memory_bytes(),
        network_input_of(graph, part), partition::precision_of(graph, part), graph.adapts},
       dir / "manifest.json");

@@ -17,12 +17,8 @@ inline const ModelName kModel("part-1");
 inline constexpr worker::Serial kSerial = 7;
 
 inline bundle::Manifest manifest() {
-  return {"vertical",
-          "v01",
-          "net@1",
-          {{"x", cnn::DType::f32, {1, 2}}},
-          {{"y", cnn::DType::f32, {1, 3}}},
-          4096};
+  return {
+      "vertical", "v01", {{"x", cnn::DType::f32, {1, 2}}}, {{"y", cnn::DType::f32, {1, 3}}}, 4096};
 }
 
 class World {

@@ -169,6 +169,22 @@ TEST_F(WorkerBundle, AnotherKindThanTheManifestSaysIsRefused) {
   EXPECT_THAT(runner.error().message, HasSubstr("manifest"));
 }
 
+TEST_F(WorkerBundle, IsTheSameInAnotherPlanWithTheSameCuts) {
+  partition::Plan for_stream = plan_;
+  for_stream.objective = partition::Objective::throughput;
+  ASSERT_NE(for_stream.id(), plan_.id());
+  const TemporaryFolder other;
+  for (const partition::Partition& part : plan_.partitions) {
+    const fs::path bundle = other.path() / part.name.text;
+    ASSERT_TRUE(bundle::write(graph_, for_stream, part, {"cat\ndog\nbird\n"}, bundle).ok());
+    for (const fs::path& file : fs::directory_iterator(folder_.path() / part.name.text)) {
+      EXPECT_EQ(read_file(file, 1 << 20).value().text(),
+                read_file(bundle / file.filename(), 1 << 20).value().text())
+          << file;
+    }
+  }
+}
+
 TEST_F(WorkerBundle, BrokenManifestsAreErrors) {
   const fs::path bundle = folder_.path() / "ingest";
   for (
