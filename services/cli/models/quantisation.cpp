@@ -19,7 +19,7 @@ using Layers = std::set<std::string>;
 
 // The error of the last layers, with dynamic layers alone. It may be larger if the results are
 // tested.
-constexpr double kMaxError = 0.08;
+constexpr double kMaxError = 0.045;
 constexpr double kMaxTestedError = 0.15;
 constexpr double kMinAgreement = 0.8;  // Of the results, with dynamic layers alone.
 // Fixed ranges must keep this agreement on the images that choose the layers, and on the others.
