@@ -120,7 +120,6 @@ def peers_of(name):
 
 def speed(names, rounds):
     """Each figure is the least of all runs, which suffers least from a shared machine."""
-    runs = 6
     cpus = os.sched_getaffinity(0)
     print_row("ms on one thread", "fp32", "--fast", "With --calibrate", "Fastest peer", "Its name")
     print_row(*["---"] * 6)
@@ -130,15 +129,18 @@ def speed(names, rounds):
             files.append(int8_file(name, "_calibrated", "--calibrate", folder_of("0", HALVES[0])))
         peers, inputs = peers_of(name), noise_for(files[0])
         times = defaultdict(list)
+        runs = 40 if name == "ResNet-50" else 6  # Each turn should last half a second.
         for cpu in itertools.islice(itertools.cycle(cpus), rounds):
             os.sched_setaffinity(0, [cpu])  # A virtual machine's processors differ in their load.
             for file in files:
                 times[file].append(json.loads(output_of(
                     BIN / "hyps", "bench", file, "--threads", 1, "--runs", runs, "-o", "json",
-                    *(["--fast"] if file != files[0] else [])))[0]["least_ms"])
+                    *(["--fast"] if "calibrated" in file else [])))[0]["least_ms"])
             for peer, run in peers.items():
                 times[peer] += [1000 * seconds for seconds in
                                 timeit.repeat(lambda: run(inputs), number=1, repeat=runs)]
+            lead = min(min(times[peer]) for peer in peers)
+            peers = {peer: run for peer, run in peers.items() if min(times[peer]) < 2 * lead}
         os.sched_setaffinity(0, cpus)
         least = {side: f"{min(all_ms):.1f}" for side, all_ms in times.items()}
         print(name, least, file=sys.stderr)

@@ -190,7 +190,7 @@ def estimates():
 
 
 def int8():
-    results = ("int8-speed-vnni", "int8-speed", "int8-pi5", "int8-accuracy", "split-fast")
+    results = ("int8-speed", "int8-speed-avx2", "int8-pi5", "int8-accuracy", "split-fast")
     vnni, timed, traced, judged, stream = map(script_rows, results)
 
     def on_pi(name, suffix):
@@ -211,7 +211,7 @@ def int8():
         table(["On 128 photos", *options],
               ([f"{name}, {measure}", *judged[name]] for name, measure in measures.items())),
         "With `--fast`, DETR's stream on six emulated Pis with 160 MB each is "
-        f"{float(speedup):.1f} times as fast as on one in fp32. Their host has only AVX2.\n"
+        f"{float(speedup):.1f} times as fast as on one in fp32.\n"
     ]) + sources(*results)
 
 

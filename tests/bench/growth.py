@@ -11,9 +11,6 @@ import split
 from pi_cluster import BIN, PiCluster, output_of
 
 MEMORY, WORKERS, ADDED = "160M", 4, 2
-split.NETWORKS |= {"DETR": ["hf:facebook/detr-resnet-50", "--input", "1x3x480x864"],
-                   "ViT-B": ["hf:google/vit-base-patch16-224"],
-                   "ResNet-50": ["hf:microsoft/resnet-50"]}
 
 
 class Run:
@@ -99,7 +96,6 @@ def main():
                     "Predicted gain", "Rate with checks over without")
     split.print_row(*["---"] * 6)
     for network in options.networks:
-        output_of(BIN / "hyps", "inspect", *split.NETWORKS[network])  # The devices cannot download.
         with split.one_device(options.profile, network) as baseline:
             split.print_row(network, *measure(options, baseline, network))
 

@@ -17,9 +17,9 @@ from statistics import linear_regression, median, median_low
 from pi_cluster import BIN, PiCluster, output_of
 
 CORES = 0.25  # Six devices and the baseline leave the clients an eighth of two cores.
-NETWORKS = {"DETR": ["detr/model.onnx", "--input", "1x3x480x864"],
-            "ViT-B": ["vit/model.onnx", "--input", "1x3x224x224"],
-            "ResNet-50": ["resnet/model.onnx", "--input", "1x3x224x224"],
+NETWORKS = {"DETR": ["hf:facebook/detr-resnet-50", "--input", "1x3x480x864"],
+            "ViT-B": ["hf:google/vit-base-patch16-224"],
+            "ResNet-50": ["hf:microsoft/resnet-50"],
             "VGG16": ["vgg16.onnx"]}
 # Each has a network, the devices, a worker's MB, the load and the target speedup.
 CASES = [("DETR", 2, 160, "stream", "–"), ("DETR", 4, 160, "stream", "–"),
@@ -120,6 +120,9 @@ def bench(network, runs):
 
 
 def calibrated(profile):
+    """It also fetches the networks, because the devices cannot download."""
+    for name in "DETR", "ViT-B":
+        output_of(BIN / "hyps", "inspect", *NETWORKS[name])
     core = bench("ResNet-50", 20)
     return f"{profile}:{2 * core['multiply_adds'] / core['median_ms'] / 1e6:.1f}"
 
@@ -132,7 +135,7 @@ def planning_seconds():
 
 
 def time_over_peers():
-    peers = ["exporter/bin/python", Path(__file__).with_name("split_peers.py"), NETWORKS["DETR"][0]]
+    peers = ["exporter/bin/python", Path(__file__).with_name("split_peers.py"), "detr/model.onnx"]
     return median(bench("DETR", 3)["median_ms"] / min(json.loads(output_of(*peers)).values())
                   for _ in range(5))
 
