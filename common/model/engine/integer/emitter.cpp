@@ -148,9 +148,10 @@ bool IntegerEmitter::emit_with_residual(const Operation& conv, const Levels& x, 
   const auto sum = sum_after(result);
   if (!sum) return false;
   const cnn::Quantiser& quantiser = sum->quantiser;
+  const Levels& residual = sum->residual;
   const auto epilogue_for = [&](const cnn::Range& channels) {
     const Levels own = y.part(channels.begin, channels.size());
-    const Levels other = sum->residual.part(channels.begin, channels.size());
+    const Levels other = residual.part(channels.begin, channels.size());
     const auto by_vectors = adding_to(own, other, quantiser);
     return std::vector{by_vectors ? *by_vectors
                                   : combining(builder_, own, own, other, std::plus(), quantiser)};

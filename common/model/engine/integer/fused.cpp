@@ -1,13 +1,11 @@
 #include "common/model/engine/integer/fused.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <cmath>
 #include <numeric>
 
 #include "common/model/engine/executor/pieces.hpp"
+#include "common/model/engine/integer/multiplier.hpp"
 #include "common/model/engine/integer/product.hpp"
 #include "common/model/engine/onednn/attributes.hpp"
 
@@ -76,16 +74,10 @@ bool is_fast(const dnnl::convolution_forward::primitive_desc& form) {
 }
 
 BufferId pack(Builder& builder, const cnn::Tensor& weights, const Desc& layout) {
-  std::vector<std::int64_t> numbers;
-  append_layout(layout, numbers);
-  builder.qualify_constants(fmt::format("{}", fmt::join(numbers, " ")));
+  qualify_by_layout(builder, layout);
   return builder.constant(layout.get_size(), [&](std::byte* to) {
-    dnnl::memory plain(Desc(weights.shape, ElementType::s8, Order::oihw), builder.engine(),
-                       const_cast<std::int8_t*>(weights.values<std::int8_t>().data()));
-    dnnl::memory packed(layout, builder.engine(), to);
-    dnnl::stream stream(builder.engine());
-    dnnl::reorder(plain, packed).execute(stream, plain, packed);
-    stream.wait();
+    reorder_weights(builder.engine(), weights.values<std::int8_t>(),
+                    Desc(weights.shape, ElementType::s8, Order::oihw), to, layout);
   });
 }
 

@@ -51,11 +51,7 @@ class OneDnnMultiplier final : public Multiplier {
   [[nodiscard]] std::size_t scratch_bytes() const override { return scratch_bytes_; }
 
   void pack(std::span<const std::int8_t> weights, std::byte* to) const override {
-    dnnl::memory plain(plain_, engine_, const_cast<std::int8_t*>(weights.data()));
-    dnnl::memory packed(packed_, engine_, to);
-    dnnl::stream stream(engine_);
-    dnnl::reorder(plain, packed).execute(stream, plain, packed);
-    stream.wait();
+    reorder_weights(engine_, weights, plain_, to, packed_);
   }
 
   void multiply(const std::byte* rows, const std::byte* packed, std::int32_t* sums,
@@ -81,9 +77,7 @@ class OneDnnMultiplier final : public Multiplier {
     primitive_ = dnnl::primitive(form);
     packed_ = form.weights_desc();
     scratch_bytes_ = form.scratchpad_desc().get_size();
-    std::vector<std::int64_t> layout;
-    append_layout(packed_, layout);
-    builder.qualify_constants(fmt::format("{}", fmt::join(layout, " ")));
+    qualify_by_layout(builder, packed_);
     const auto unbound = [&](const Desc& desc) {
       return dnnl::memory(desc, engine_, DNNL_MEMORY_NONE);
     };
@@ -143,6 +137,21 @@ class FloatMultiplier final : public Multiplier {
 };
 
 }  // namespace
+
+void reorder_weights(const dnnl::engine& engine, std::span<const std::int8_t> weights,
+                     const Desc& plain, std::byte* to, const Desc& packed) {
+  dnnl::memory source(plain, engine, const_cast<std::int8_t*>(weights.data()));
+  dnnl::memory target(packed, engine, to);
+  dnnl::stream stream(engine);
+  dnnl::reorder(source, target).execute(stream, source, target);
+  stream.wait();
+}
+
+void qualify_by_layout(Builder& builder, const Desc& packed) {
+  std::vector<std::int64_t> layout;
+  append_layout(packed, layout);
+  builder.qualify_constants(fmt::format("{}", fmt::join(layout, " ")));
+}
 
 bool has_dot_products() {
 #if defined(__aarch64__)

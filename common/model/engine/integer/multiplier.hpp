@@ -28,6 +28,12 @@ class Multiplier {
                         std::byte* scratch, int lane) = 0;
 };
 
+// Writes int8 weights in the layout that a oneDNN primitive has chosen.
+void reorder_weights(const dnnl::engine& engine, std::span<const std::int8_t> weights,
+                     const Desc& plain, std::byte* to, const Desc& packed);
+// Tells the next constants apart from the same weights in another layout.
+void qualify_by_layout(Builder& builder, const Desc& packed);
+
 // Without dot-product instructions, oneDNN adds each pair of products in 16 bits.
 bool has_dot_products();
 std::unique_ptr<Multiplier> onednn_multiplier(Builder& builder, const Multiplier::Sizes& sizes);
