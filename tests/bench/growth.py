@@ -8,7 +8,7 @@ import sys
 import time
 
 import split
-from pi_cluster import BIN, PiCluster, output_of
+from pi_cluster import PiCluster
 
 MEMORY, WORKERS, ADDED = "160M", 4, 2
 
