@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <span>
 
-#include "services/manager/plan_choice.hpp"
 #include "services/manager/tuning.hpp"
 
 namespace hyps::manager {
@@ -74,8 +73,7 @@ void Placer::place_all() {
 
 void Placer::place(const ModelRecord& model, const partition::Plan& plan, const Usage& others) {
   const Routing current = current_routing(model);
-  Routing wanted = current.routes.empty() ? first_routing(model, plan, others)
-                                          : wanted_routing(model, plan, current.routes, others);
+  Routing wanted = wanted_routing(model, plan, current.routes, others);
   if (are_equivalent(wanted, current)) return;
   max_epoch_ = highest_epoch(wanted.routes);
   c_.log(wanted.problem.empty() ? Log::Level::info : Log::Level::warn, "model.placed",
@@ -86,52 +84,13 @@ void Placer::place(const ModelRecord& model, const partition::Plan& plan, const 
   sent_[model.plan] = {std::move(wanted), c_.now};
 }
 
-Routing Placer::first_routing(const ModelRecord& model, const partition::Plan& plan,
-                              const Usage& others) const {
-  Routing fresh = wanted_routing(model, plan, {}, others);
-  const std::vector<Route> inherited = inherited_routes(model, plan);
-  if (inherited.empty() || !fresh.problem.empty()) return fresh;
-  Routing kept = wanted_routing(model, plan, inherited, others);
-  const auto devices = c_.hub.devices_with(model.name);
-  const bool has_copies = c_.policy_of(model, plan).has_copies;
-  const auto predicted = [&](const Routing& routing) {
-    const auto placement = kept_placement(plan, routing.routes, devices, has_copies);
-    return planning::forecast_of(plan, placement, devices, {}).by(plan.objective);
-  };
-  const bool is_worth_moving =
-      !kept.problem.empty() || predicted(fresh) < predicted(kept) * tuning::kWorthMoving;
-  return is_worth_moving ? std::move(fresh) : std::move(kept);
-}
-
-std::vector<Route> Placer::inherited_routes(const ModelRecord& model,
-                                            const partition::Plan& plan) const {
-  std::vector<Route> routes;
-  for (const ModelRecord& other : c_.hub.snapshot().models) {
-    if (other.name != model.name || other.plan == model.plan) continue;
-    for (const protocol::BundleRef& bundle : model.bundles) {
-      const partition::Partition* part = plan.find(bundle.partition);
-      if (part == nullptr || part->cost.weight_bytes == 0 ||
-          std::ranges::count(other.bundles, bundle) == 0)
-        continue;
-      for (const Route& route : other.routes) {
-        if (route.partition == bundle.partition &&
-            std::ranges::count(c_.hub.devices(), route.worker, &planning::Device::id) > 0)
-          routes.push_back({route.partition, route.worker, highest_epoch(routes) + 1});
-      }
-    }
-  }
-  return routes;
-}
-
 Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
                                const std::vector<Route>& old, const Usage& others) const {
   const planning::Policy policy = c_.policy_of(model, plan);
   plan = c_.as_it_runs(model, std::move(plan));
   const auto devices = policy.restrict(c_.hub.devices_with(model.name));
-  Routing wanted = route(plan, old, devices, others.essential, highest_epoch(old) + 1);
-  const auto new_epoch = [&] {
-    return std::max(highest_epoch(old), highest_epoch(wanted.routes)) + 1;
-  };
+  Routing wanted = route(plan, old, devices, others.essential, max_epoch_ + 1);
+  const auto new_epoch = [&] { return highest_epoch(wanted.routes) + 1; };
   const auto copy = [&] {
     if (policy.has_copies) add_copies(plan, old, devices, others.with_copies, new_epoch(), wanted);
   };

@@ -37,12 +37,6 @@ class Placer {
   [[nodiscard]] Routing wanted_routing(const protocol::ModelRecord& model, partition::Plan plan,
                                        const std::vector<protocol::Route>& old,
                                        const Usage& others) const;
-  // The first routes of a plan, on the workers that have its bundles if that is nearly as fast.
-  [[nodiscard]] Routing first_routing(const protocol::ModelRecord& model,
-                                      const partition::Plan& plan, const Usage& others) const;
-  // The routes of the model's other plan, for those of these partitions whose bundles it has too.
-  [[nodiscard]] std::vector<protocol::Route> inherited_routes(const protocol::ModelRecord& model,
-                                                              const partition::Plan& plan) const;
   // What the hub has, or will have once the last message arrives.
   [[nodiscard]] Routing current_routing(const protocol::ModelRecord& model) const;
   [[nodiscard]] Usage usage_of(const protocol::ModelRecord& model,

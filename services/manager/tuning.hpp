@@ -26,9 +26,6 @@ inline constexpr int kRetryInCalms = 32;
 // A stream is refused its plan only after this many further evaluations, because one may rest on a
 // bad measurement.
 inline constexpr int kSecondOpinions = 2;
-// A new plan's partitions leave the workers that have their weights only if it then takes less than
-// this share of the time. It is the least gain for which a plan is replaced at all.
-inline constexpr double kWorthMoving = 0.95;
 
 // A device that comes and goes causes at most one evaluation in this time, which spares the disk.
 inline constexpr int kLongestPauseInCalms = 64;

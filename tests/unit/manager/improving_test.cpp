@@ -86,49 +86,6 @@ TEST_F(ManagerImproving, ABetterPlanIsToldUntilTheHubHasIt) {
   EXPECT_EQ(std::get<SetRoutes>(routes[0].message).plan, better_.id());
 }
 
-// The old plan has v1 on w3 and v2 on w2, which a fresh placement would not choose.
-std::map<std::string, std::string> placement_of_successor(double gflops_of_w3,
-                                                          const std::string& weights_of_v1) {
-  World world;
-  world.truth.workers = {worker("w1", 100), worker("w2", 100), worker("w3", 100)};
-  for (protocol::WorkerState& one : world.truth.workers)
-    one.pace = {one.info.id.text == "w3" ? gflops_of_w3 : 10, 1, one.info.id.text, 1};
-  partition::Plan plan = chain("m", 2, 60);
-  for (const int i : {1, 2})
-    plan.partitions[static_cast<std::size_t>(i)].cost.flops = 10'000'000'000;
-  const auto bundle = [](const std::string& partition, const std::string& weights) {
-    return protocol::BundleRef{PartitionName(partition), {{"weights.bin", 60, digest_of(weights)}}};
-  };
-  ModelRecord& old = world.deploy_planned(plan);
-  old.bundles = {bundle("v1", "first"), bundle("v2", "second")};
-  for (const auto& [partition, holder] :
-       {std::pair{"ingest", "w3"}, {"v1", "w3"}, {"v2", "w2"}, {"report", "w2"}}) {
-    old.routes.push_back({PartitionName(partition), WorkerId(holder), old.routes.size() + 1});
-  }
-  ++plan.threshold.value;
-  world.deploy_planned(plan).bundles = {bundle("v1", weights_of_v1), bundle("v2", "second")};
-  world.start();
-  world.settle(world.all);
-  std::map<std::string, std::string> placed;
-  std::set<Epoch> epochs;
-  for (const Route& route : world.truth.models.back().routes) {
-    placed.emplace(route.partition.text, route.worker.text);
-    EXPECT_TRUE(route.epoch > 4 && epochs.insert(route.epoch).second);
-  }
-  return placed;
-}
-
-TEST(ManagerSuccessor, KeepsPartitionsOnTheWorkersThatHaveTheirWeights) {
-  const auto same = placement_of_successor(10, "first");
-  EXPECT_EQ(same.at("v1"), "w3");
-  EXPECT_EQ(same.at("v2"), "w2");
-  EXPECT_EQ(placement_of_successor(10, "other").at("v1"), "w1");
-}
-
-TEST(ManagerSuccessor, LeavesAWorkerThatHasBecomeSlow) {
-  EXPECT_NE(placement_of_successor(2, "first").at("v1"), "w3");
-}
-
 TEST_F(ManagerImproving, ADeviceThatComesAndGoesIsLookedAtLessAndLess) {
   join("w2");
   ASSERT_THAT(looks(kCalm), SizeIs(1));
