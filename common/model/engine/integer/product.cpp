@@ -15,6 +15,7 @@ namespace {
 constexpr std::int64_t kPanelUnit = 64;  // oneDNN computes 6 rows and 64 columns in registers.
 constexpr std::int64_t kBandUnit = 6;
 constexpr std::int64_t kDepthUnit = 4;
+constexpr std::int64_t kStepBytes = 2 << 20;
 
 std::int64_t parts_of(std::int64_t count, std::int64_t unit) { return (count + unit - 1) / unit; }
 std::size_t aligned_bytes(std::int64_t count) { return round_up(static_cast<std::size_t>(count)); }
@@ -199,8 +200,11 @@ bool is_exact_in_onednn(Builder& builder, const cnn::Tensor& weights) {
 void add_product(Builder& builder, Int8Library library, const Windows& windows,
                  const cnn::Tensor& weights, const FinishPatch& finish,
                  const std::vector<BufferId>& buffers) {
-  constexpr std::int64_t kMaxStepBytes = 4 << 20;
-  for (const cnn::Range& outputs : ranges_within(weights, kMaxStepBytes, kPanelUnit)) {
+  // Each step lays out the windows again, so a transformer's layers are better left whole.
+  const bool is_whole = cnn::element_count(weights.shape) <= 2 * kStepBytes;
+  const auto ranges = is_whole ? std::vector{cnn::Range{0, weights.shape[0]}}
+                               : ranges_within(weights, kStepBytes, kPanelUnit);
+  for (const cnn::Range& outputs : ranges) {
     auto step = std::make_unique<ProductStep>(builder, library, windows, weights, outputs, finish);
     std::vector<BufferId> used = step->buffers();
     used.insert(used.end(), buffers.begin(), buffers.end());
@@ -211,7 +215,7 @@ void add_product(Builder& builder, Int8Library library, const Windows& windows,
 
 // XNNPACK holds a copy of streamed weights while it runs.
 std::vector<cnn::Range> step_ranges(const cnn::Tensor& weights) {
-  return ranges_within(weights, 2 << 20, 16);
+  return ranges_within(weights, kStepBytes, 16);
 }
 
 BufferId pack_int8(Builder& builder, const cnn::Tensor& weights, const cnn::Range& outputs) {
