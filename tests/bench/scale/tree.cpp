@@ -143,8 +143,8 @@ void Group::load(const worker::Load& load, const partition::Partition& partition
   below_.expect(model, {first, last});
   step(group::Load{load.serial,
                    model,
-                   {load.partition.kind, partition.name.text, load.partition.plan.text,
-                    partition.inputs, partition.outputs, partition.memory_bytes()}});
+                   {load.partition.kind, partition.name.text, partition.inputs, partition.outputs,
+                    partition.memory_bytes()}});
 }
 
 void Group::submit(const group::Submit& submit) {
