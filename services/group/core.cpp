@@ -221,6 +221,7 @@ void Core::on(const Uploaded& event) {
   if (model == models_.end()) return;
   model->second.state = Model::State::uploaded;
   model->second.files = event.files;
+  model->second.spec = event.spec;
   asked_[++last_request_] = {"deploy", event.model.text};
   publish(protocol::Deploy{last_request_, event.model, event.files, event.spec});
 }
@@ -272,7 +273,7 @@ void Core::look_after(const ModelName& name, Model& model, const json* record) {
       model.state = Model::State::uploading;
       effects_.emplace_back(Upload{name});
     } else if (model.state == Model::State::uploaded) {
-      on(Uploaded{name, model.files});  // the order, or the model, was lost
+      on(Uploaded{name, model.files, model.spec});  // the order, or the model, was lost
     }
     return;
   }

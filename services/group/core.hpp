@@ -31,6 +31,7 @@ class Core {
     State state = State::unknown;
     bundle::Manifest manifest;             // empty: of a former life
     std::vector<protocol::FileRef> files;  // once uploaded
+    std::string spec;                      // The hub refuses the files without it.
     std::set<worker::Serial> loading;
     std::set<worker::Serial> loaded;
     Milliseconds asked_at{0};   // by the last Load

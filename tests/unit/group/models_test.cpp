@@ -84,6 +84,16 @@ TEST(GroupModels, OneThatALostHubHasForgottenIsDeployedAgain) {
   EXPECT_THAT(world.uploads, SizeIs(2));
 }
 
+TEST(GroupModels, ARepeatedDeploymentHasTheSameSettings) {
+  World world;
+  world.load();
+  world.step(Uploaded{kModel, {{"model.onnx", 10, {1, 2}}}, R"({"any_zone":true})"});
+  world.models.clear();
+  world.wait(6000);
+  ASSERT_GT(world.deploys.size(), 1U);
+  EXPECT_EQ(world.deploys.back().spec, R"({"any_zone":true})");
+}
+
 TEST(GroupModels, AFeatureMapThatIsNoPictureInSizeIsRefused) {
   World world;
   bundle::Manifest large = manifest();
