@@ -280,6 +280,9 @@ void Core::look_after(const ModelName& name, Model& model, const json* record) {
   const auto state = enum_named<protocol::ModelState>(record->value("state", ""));
   const std::string problem = record->value("problem", "");
   const auto waits_for = record->value("waits_for", protocol::ModelWait::nothing);
+  // A model also waits for workers between its plan and its routes.
+  const bool is_under_way =
+      waits_for == protocol::ModelWait::plan || waits_for == protocol::ModelWait::workers;
   const Milliseconds waited = now_.steady - model.asked_at;
   if (state == protocol::ModelState::ready) {
     for (const worker::Serial serial : std::exchange(model.loading, {})) {
@@ -296,7 +299,7 @@ void Core::look_after(const ModelName& name, Model& model, const json* record) {
     load_failed(model, problem);
     model.state = Model::State::unknown;
     publish(protocol::Remove{++last_request_, name});
-  } else if (waited >= (waits_for == protocol::ModelWait::plan ? kPlanning : kPatience)) {
+  } else if (waited >= (is_under_way ? kPlanning : kPatience)) {
     load_failed(model, "its cluster " + problem);
   }
 }

@@ -18,6 +18,9 @@ TEST(GroupModels, APartitionIsLoadedWhenItsModelIsReady) {
   EXPECT_EQ(world.deploys[0].model, kModel);
   world.wait(5000);
   EXPECT_THAT(world.told, IsEmpty()) << "it is being planned";
+  world.models[kModel.text] = {"waiting", "waits for workers", "workers"};
+  world.wait(1000);
+  EXPECT_THAT(world.told, IsEmpty()) << "it is being placed";
   world.models[kModel.text] = {"ready", ""};
   world.wait(300);
   const auto loaded = world.told_of<worker::Loaded>();
