@@ -58,7 +58,7 @@ class Machine:
         self.name = f"c{number}"
         self.address = f"10.77.0.{number}"
         self.disk = site.folder / self.name
-        self.image = site.folder / f"{self.name}.img"
+        self.image = site.image_folder / f"{self.name}.img"
         # `ip netns exec` would copy the mounts, and keep other machines' disks open.
         self.inside = ["nsenter", f"--net=/run/netns/{self.name}"]
         self.processes = {}
@@ -170,6 +170,7 @@ class Machine:
 
     def remove(self):
         self._unmount()
+        self.image.unlink()
         run("ip", "link", "delete", self.name)
         run("ip", "netns", "delete", self.name)
 
@@ -186,11 +187,13 @@ class Machine:
 
 
 class Site:
-    """The first machine starts as a single hub, and the others join it."""
+    """The first machine starts as a single hub, and the others join it. Disks in memory do not
+    wait for what other programs write to the host's disk."""
 
-    def __init__(self, services=("hub", "manager", "voter", "worker")):
+    def __init__(self, services=("hub", "manager", "voter", "worker"), disks_in_memory=False):
         self._folder = tempfile.TemporaryDirectory()
         self.folder = Path(self._folder.name)
+        self.image_folder = Path("/run") if disks_in_memory else self.folder
         self.services = services
         self.hub_environment = {}
         self.cli_environment = {}

@@ -12,7 +12,6 @@ from operation_test import FLOATING, floating_address_holders, start_keepalived
 sys.path.insert(0, str(ROOT / "tests/recovery"))
 from plain import Publisher, Subscriber, count  # noqa: E402
 
-QUICK = "first_machine", "large_images", "floating_address", "follower"
 SPLIT = "--memory", "4M", "--objective", "throughput"
 
 
@@ -191,14 +190,14 @@ def main():
     parser.add_argument("--keepalive", type=int, default=60)
     parser.add_argument("--mqtt", type=int, choices=(3, 5), default=3)
     parser.add_argument("--sync-ms", type=int, default=20, help="delay in unsynced_window")
-    parser.add_argument("--quick", action="store_true", help="one short cut in each trial")
+    parser.add_argument("--quick", action="store_true", help="one short cut, and disks in memory")
     options = parser.parse_args()
     if options.quick:
         options.cuts, options.off, options.keepalive = 1, 5, 10
     has_failed = False
     print("| Trial | Images | Missing | Unsynced | Twice | Second jobs |\n" + "|---" * 6 + "|")
-    for name in options.trials or (QUICK if options.quick else trials):
-        with Site() as site:
+    for name in options.trials or trials:
+        with Site(disks_in_memory=options.quick) as site:
             site.close_to_strangers()
             counts = trials[name](site, options)
         age = " (up to {oldest_unsynced_s} s old)" if counts["unsynced"] else ""

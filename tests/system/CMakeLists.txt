@@ -28,7 +28,9 @@ hyps_system_test(pretrained pretrained 40 /usr/bin/python3 -B -m unittest networ
 hyps_system_test(failover_operation failover 230 /usr/bin/python3 -B operation_test.py)
 hyps_system_test(failover_dashboard failover 50 /usr/bin/python3 -B dashboard_test.py)
 hyps_system_test(failover_install failover 50 /usr/bin/python3 -B install_test.py)
-hyps_system_test(failover_plain failover 100 /usr/bin/python3 -B power_cuts.py --quick)
+hyps_system_test(failover_plain failover 100 /usr/bin/python3 -B power_cuts.py --quick
+                 first_machine floating_address follower)
+hyps_system_test(failover_large failover 30 /usr/bin/python3 -B power_cuts.py --quick large_images)
 hyps_system_test(failover_history failover 160 /usr/bin/python3 -B run.py
                  wipe_leader unplug_leader delay_commit cut_all_power kill_leader_during_deployment
                  pause_leaders_broker fill_leaders_disk pause_leaders_etcd pause_leaders_voter stall_leaders_disk)
@@ -48,3 +50,5 @@ set_tests_properties(gateway_permissions PROPERTIES PROCESSORS 2)
 # Each of its busy processes has its own session. Linux shares the CPU equally among sessions (autogroup),
 # so a test beside it would get too little to meet the programs' timeouts.
 set_tests_properties(failover_history PROPERTIES RUN_SERIAL ON)
+# Its hub must sync 8 MB per second, and may never be a second behind.
+set_tests_properties(failover_large PROPERTIES RUN_SERIAL ON)
