@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/compression/incompressible.hpp"
 #include "common/cluster/messaging/stream.hpp"
 #include "common/cluster/protocol/codec.hpp"
 
@@ -45,6 +46,7 @@ Compressor::Encoder Compressor::encoder(const Way& way, std::function<void(Sent)
   return [mode = mode_, link_rate = link_rate_, choice, further = way.further,
           sent = std::move(sent), counted = Sent{}](protocol::Chunk chunk) mutable {
     if (chunk.total < kLeastBytes || chunk.data.empty()) return protocol::encode(std::move(chunk));
+    if (chunk.offset == 0 && compression::is_incompressible(chunk.data)) mode = Mode::off;
     if (mode == Mode::on) chunk = compressed(std::move(chunk));
     if (mode == Mode::automatic) {
       chunk = choose(*choice, std::move(chunk), rate_of(link_rate(), further));

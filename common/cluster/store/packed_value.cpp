@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "common/base/compression/compress.hpp"
+#include "common/base/compression/incompressible.hpp"
 #include "common/base/memory.hpp"
 #include "common/cluster/store/store.hpp"
 
@@ -22,7 +23,8 @@ std::optional<Blob> shrink(const Blob& value) {
 
 std::optional<PackedValue> pack_value(std::string_view key, const Blob& value) {
   if (!key.starts_with(kCheckpointPrefix) || value.size() < kMinPackedBytes) return std::nullopt;
-  // A sample shows cheaply that an image file does not shrink.
+  if (compression::is_incompressible(value)) return std::nullopt;
+  // A sample shows cheaply that another image file does not shrink.
   const std::size_t middle = value.size() / 2 / kSampleBytes * kSampleBytes;
   auto bytes = shrink(value.slice(middle, kSampleBytes)) ? shrink(value) : std::nullopt;
   if (!bytes) return std::nullopt;

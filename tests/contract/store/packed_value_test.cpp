@@ -24,6 +24,8 @@ Blob sparse_words(std::size_t period) {
 TEST(PackedValue, OnlyCheckpointsThatShrinkAreCompressed) {
   EXPECT_FALSE(pack_value("c/job/@image", sparse_words(1)));
   EXPECT_FALSE(pack_value("f/file/0", sparse_words(4)));
+  const Blob jpeg = Blob::of("\xff\xd8\xff\xe0" + std::string(sparse_words(4).text()));
+  EXPECT_FALSE(pack_value("c/job/@image", jpeg));
   const auto packed = pack_value("c/job/map", sparse_words(4)).value_or(PackedValue{"z", {}});
   EXPECT_LT(packed.bytes.size(), 300'000U);
   EXPECT_TRUE(unpack_value(packed).value().text() == sparse_words(4).text());

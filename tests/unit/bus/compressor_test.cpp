@@ -64,6 +64,15 @@ class CompressorTest : public testing::Test {
   std::function<double()> rate = [this] { return link; };
 };
 
+TEST_F(CompressorTest, LeavesAJpegFileAlone) {
+  link = kSlow;
+  Compressor automatic("auto", rate);
+  const Blob jpeg = Blob::of("\xff\xd8\xff\xe0" + std::string(large.text()));
+  EXPECT_EQ(send(automatic, jpeg), jpeg.size());
+  EXPECT_EQ(sent.value_or(Sent()).wire_bytes, jpeg.size());
+  EXPECT_TRUE(compresses_soon(automatic));
+}
+
 TEST_F(CompressorTest, CompressesAlwaysOrNeverWhenToldSo) {
   Compressor on("on", rate);
   EXPECT_LT(send(on, large), large.size() / 2);
