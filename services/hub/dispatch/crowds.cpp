@@ -46,10 +46,16 @@ bool may_have_another(const State& s, const PlanState& plan, const partition::Pa
   });
 }
 
+// Its helpers would delay the loading of the next plan, and be gone soon afterwards.
+bool is_being_replaced(const State& s, const PlanState& plan) {
+  const auto* next = s.models.find(Place::successor, plan.model);
+  return next != nullptr && !next->plan.empty() && next->problem.empty();
+}
+
 void note_crowd(State& s, const PlanState& plan, const partition::Partition& partition) {
   const PartitionKey key{plan.id, partition.name};
   if (s.crowds.note_backlog(key, s.now.steady) < Milliseconds(s.config.help_after_ms)) return;
-  if (!may_have_another(s, plan, partition, s.crowds.at(key))) return;
+  if (is_being_replaced(s, plan) || !may_have_another(s, plan, partition, s.crowds.at(key))) return;
   const int wanted = s.crowds.add_worker(key, s.now.steady);
   s.due.snapshot = true;
   s.io.log(Log::Level::info, "partition.crowded",

@@ -134,6 +134,25 @@ TEST_F(Stealing, NothingIsTakenThatWouldBeDoneSoonerWhereItIs) {
   EXPECT_EQ(holder("third", kV01), one);
 }
 
+TEST_F(Stealing, APlanThatIsBeingReplacedGainsNoWorkers) {
+  begin(1);
+  stop_at_v01("first");
+  w.infer("second");
+  const PartitionKey which{w.plan.id(), PartitionName("v01")};
+  w.plan.objective = partition::Objective::throughput;
+  w.from_manager(
+      protocol::SetPlan{kNet, w.state().models.at(kNet).files, partition::to_json(w.plan), {}});
+  protocol::SetRoutes next{w.plan.id(), {}, ""};
+  for (const auto& part : w.plan.partitions) next.routes.push_back({part.name, WorkerId("w4"), 50});
+  w.from_manager(next);
+  pass(5000);
+  EXPECT_EQ(w.state().crowds.at(which).wanted, 0);
+  next.problem = "v01: no worker has enough memory";
+  w.from_manager(next);
+  pass(5000);
+  EXPECT_EQ(w.state().crowds.at(which).wanted, 1) << "The next plan may never serve.";
+}
+
 TEST_F(Stealing, ACrowdedPartitionGetsOneMoreWorkerAtATime) {
   begin(1);
   const std::string busy = stop_at_v01("first");
