@@ -80,7 +80,7 @@ test=(
   "${test_versioned[@]}"
 )
 bench=(
-  libopencv-dnn-dev python3-opencv qemu-user
+  libopencv-dnn-dev p7zip python3-opencv qemu-user
 )
 
 fail() {

@@ -62,9 +62,7 @@ def measure(options, baseline, network):
         run.await_evaluation()  # The manager corrects the stream's first plan.
         run.settle(10)
         before = run.speedup()
-        cluster.move_services("hub")
         text = cluster.hyps("plan", "net", "--cluster", "--workers", WORKERS + ADDED)
-        cluster.move_services(1)
         predicted = float(re.search(r"predicted to be (\S+) times", text)[1])
         for device in range(WORKERS + 1, WORKERS + ADDED + 1):
             cluster.add_worker(device, MEMORY)

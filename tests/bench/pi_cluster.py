@@ -1,6 +1,7 @@
 """A cluster of emulated Pis, whose first device also runs the broker, the hub and the manager."""
 import contextlib
 import ctypes
+import functools
 import itertools
 import json
 import os
@@ -17,10 +18,22 @@ from writeback import Writeback
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("HYPS_BIN", ROOT / "build/release/bin"))
 BROKER, METRICS_PORT = "10.77.0.2", 9184
+# sbc-bench publishes these ratings of 7-Zip on one core.
+PI_MIPS, PI_CORES = {"pi4": 1903, "pi5": 3196}, 4
 
 
 def output_of(*command):
     return subprocess.check_output([*map(str, command)], text=True)
+
+
+@functools.cache
+def host_mips():
+    return int(output_of("7zr", "b", "-mmt1").split()[-1])
+
+
+def cpu_seconds(process):
+    """The process's clock also counts the threads that have ended."""
+    return time.clock_gettime(~process.pid << 3 | 2)
 
 
 def enter_network(file):
@@ -30,7 +43,8 @@ def enter_network(file):
 class PiCluster(contextlib.ExitStack):
     """The calling thread enters the cluster's network, so each cluster needs its own thread."""
 
-    def start(self, devices, memory, profile, cores, rate="1gbit", workers=None):
+    def start(self, devices, memory, profile, cores, rate="1gbit", workers=None,
+              limits_services=True):
         """A single device is the baseline, so it gets a fast disk."""
         self.name = f"pis{threading.get_native_id()}"
         self.testbed = [ROOT / "tests/testbed/testbed", "--name", self.name]
@@ -46,9 +60,13 @@ class PiCluster(contextlib.ExitStack):
         self.callback(enter_network, self.enter_context(open("/proc/thread-self/ns/net")))
         with open(f"/run/netns/hyps-{self.name}-hub") as network:
             enter_network(network)
+        self.service_cores = os.cpu_count()
+        if limits_services:
+            self.service_cores = PI_CORES * PI_MIPS[profile[:3]] / host_mips() / self.slowdown
+        self.set_quota("hub", self.service_cores)
         settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
         (self.home / "broker.conf").write_text("user root\n" + settings)
-        self.spawn(1, "/usr/sbin/mosquitto", "-c", "broker.conf")
+        self.spawn(1, "/usr/sbin/mosquitto", "-c", "broker.conf", quota_of="hub")
         self.writeback = Writeback(f"{self.card}/hub/recent", self.slowdown)
         self.writeback.start()
         self.callback(self.writeback.stop)
@@ -61,6 +79,30 @@ class PiCluster(contextlib.ExitStack):
         for device in range(1, (workers or devices) + 1):
             self.add_worker(device, memory)
         self.connect(workers or devices)
+        if limits_services:
+            stop = threading.Event()
+            sharing = threading.Thread(target=self.share_first_device, args=(cores, stop))
+            sharing.start()
+            self.callback(sharing.join)
+            self.callback(stop.set)
+
+    def set_quota(self, device, cores):
+        output_of(*self.testbed, "cpu", device, f"{cores:.3f}")
+
+    def service_seconds(self):
+        """Returns the CPU time of the broker, the hub, the manager and the voter."""
+        with contextlib.suppress(OSError):
+            return [cpu_seconds(one) if one.poll() is None else 0 for one in self.processes[:4]]
+        return self.service_seconds()  # One has just ended.
+
+    def share_first_device(self, cores, stop, period=2):
+        """The first worker gets the part of its Pi that the services have left over."""
+        before = self.service_seconds()
+        while not stop.wait(period):
+            now = self.service_seconds()
+            used = sum(max(0, new - old) for new, old in zip(now, before)) / period
+            self.set_quota(1, cores * max(1 / PI_CORES, 1 - used / self.service_cores))
+            before = now
 
     def add_worker(self, device, memory):
         self.service(device, "worker", f"id=w{device}", f"memory={memory}", "zone=safe",
@@ -75,22 +117,23 @@ class PiCluster(contextlib.ExitStack):
             self.processes[1] = subprocess.Popen([*self.hub_command, *options], cwd=self.home,
                                                  stdout=log, stderr=log)
 
-    def spawn(self, device, *command):
+    def spawn(self, device, *command, quota_of=None):
         """hyps tells machines apart by their boot IDs, so each device gets its own."""
         if not (boot_id := self.home / f"boot{device}").exists():
             boot_id.write_text(f"{self.name}-{device}\n")
-        command = ["unshare", "--mount", "sh", "-c",
+        command = ["nsenter", f"--net=/run/netns/hyps-{self.name}-{device}",
+                   "unshare", "--mount", "sh", "-c",
                    'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"', boot_id,
                    *command]
         with open(self.home / "log", "a") as log:
             self.processes.append(subprocess.Popen(
-                [*self.testbed, "run", str(device), "--", *command],
+                [*self.testbed, "run", str(quota_of or device), "--", *command],
                 cwd=self.home, stdout=log, stderr=log))
 
     def service(self, device, role, *settings):
         self.spawn(device, BIN / f"hyps-{role}",
                    *(word for one in (f"broker_host={BROKER}", *settings)
-                     for word in ("--set", one)))
+                     for word in ("--set", one)), quota_of=None if role == "worker" else "hub")
 
     def connect(self, devices):
         self.results, statuses = queue.Queue(), queue.Queue()
@@ -112,14 +155,7 @@ class PiCluster(contextlib.ExitStack):
         return output_of(BIN / "hyps", "--broker", f"{BROKER}:1883", *arguments)
 
     def deploy(self, *arguments):
-        """This is not measured, so the broker, the hub and the manager run without their quota."""
-        self.move_services("hub")
         self.hyps("deploy", "--name", "net", "--no-test", "--timeout", 900, *arguments)
-        self.move_services(1)
-
-    def move_services(self, device):
-        for process in self.processes[:3]:
-            output_of(*self.testbed, "adopt", device, process.pid)
 
     def written_bytes(self):
         """The card's own count, which includes the file system's journal."""

@@ -27,6 +27,7 @@ declare -A commands=(
   [bench_cuts]=''
   [bench_profile]='--rounds 3 --probes 600'
   [split]='tests/bench/split.py'
+  [first-pi]='tests/bench/first_pi.py'
   [wear]='tests/bench/wear.py'
   [resume]='tests/bench/resume.py'
   [bursts]='tests/bench/bursts.py'

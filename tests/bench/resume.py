@@ -22,7 +22,6 @@ def time_job(cluster, durability, kill_after=None):
         if kill_after:
             time.sleep(kill_after)
             cluster.kill_hub()
-            cluster.move_services("hub")
     assert run.returncode == 0
     return time.monotonic() - begin
 
@@ -36,9 +35,8 @@ def main():
     # The programs' timers cannot be scaled, so these devices are as slow as the real ones.
     cores = round(PI3_GFLOPS / float(profile.partition(":")[2]), 3)
     with PiCluster() as cluster:
-        cluster.start(4, "512M", profile, cores, rate="100mbit")
+        cluster.start(4, "512M", profile, cores, rate="100mbit", limits_services=False)
         cluster.deploy(*NETWORKS["VGG16"], "--strategy", "hyps")
-        cluster.move_services("hub")
         (cluster.home / "photo.jpg").write_bytes(photos()[0])
         usual = median(time_job(cluster, "full") for _ in range(3))
         times = {(share, durability): [] for share in SHARES for durability in ("full", "none")}

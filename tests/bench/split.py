@@ -14,19 +14,19 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from statistics import linear_regression, median, median_low
 
-from pi_cluster import BIN, PiCluster, output_of
+from pi_cluster import BIN, PiCluster, host_mips, output_of
 
-CORES = 0.25  # Six devices and the baseline leave the clients an eighth of two cores.
+CORES = 0.2  # Six devices and the baseline leave the services and the clients 0.6 of two cores.
 NETWORKS = {"DETR": ["hf:facebook/detr-resnet-50", "--input", "1x3x480x864"],
             "ViT-B": ["hf:google/vit-base-patch16-224"],
             "ResNet-50": ["hf:microsoft/resnet-50"],
             "VGG16": ["vgg16.onnx"]}
 # Each has a network, the devices, a worker's MB, the load and the target speedup.
 CASES = [("DETR", 2, 160, "stream", "–"), ("DETR", 4, 160, "stream", "–"),
-         ("DETR", 6, 160, "stream", 4.3), ("DETR", 4, 160, "three replicas", 1.2),
+         ("DETR", 6, 160, "stream", 5.4), ("DETR", 4, 160, "three replicas", 1.2),
          ("DETR", 6, 160, "three replicas", 2.2), ("DETR", 6, 700, "one image", 2.0),
-         ("ViT-B", 6, 160, "stream", 4.5), ("VGG16", 6, 256, "stream", 4.6),
-         ("ResNet-50", 6, 64, "stream", 3)]
+         ("ViT-B", 6, 160, "stream", 5.4), ("VGG16", 6, 256, "stream", 4.6),
+         ("ResNet-50", 6, 64, "stream", 4.5)]
 
 
 def photos():
@@ -84,7 +84,8 @@ def predicted_mb(description):
 
 def measure(options, baseline, network, devices, memory, load):
     """Returns the cluster's, the baseline's and the predicted images/s, the MB per image and their
-    prediction, and the seconds until the plan was ready. Times are scaled to a Pi's."""
+    prediction, the seconds until the plan was ready, and the services' part of the first Pi.
+    Times are scaled to a Pi's."""
     in_flight = 1 if load == "one image" else 2 + 3 * devices
     with PiCluster() as cluster:
         cluster.start(devices, f"{memory}M", options.profile, CORES)
@@ -101,15 +102,18 @@ def measure(options, baseline, network, devices, memory, load):
         take(results, 0, in_flight + 1)
         while not baseline:
             assert next(results) < begin + 1200, "the baseline has no results"
-        written = cluster.written_bytes()
+        written, busy = cluster.written_bytes(), sum(cluster.service_seconds())
         times = take(results, options.seconds, 6)
         written = cluster.written_bytes() - written
+        busy = (sum(cluster.service_seconds()) - busy) / (times[-1] - times[0])
         text = cluster.hyps("describe", "model", "net")
-        print(text, cluster.hyps("get", "workers"), file=sys.stderr, flush=True)
+        print(text, cluster.hyps("get", "workers"),
+              *re.findall(r".* model\.[a-z]+ .*", (cluster.home / "log").read_text()),
+              sep="\n", file=sys.stderr, flush=True)
     rates = (rate_of(times), rate_of([when for when in baseline if times[0] <= when <= times[-1]]),
              float(re.search(r"under load: (\S+)", text)[1]))
     row = (*(cluster.slowdown * rate for rate in rates), written / len(times) / 1e6,
-           predicted_mb(text), ready_s)
+           predicted_mb(text), ready_s, busy / cluster.service_cores)
     print("Measured:", *(f"{figure:.2f}" for figure in row), file=sys.stderr)
     return row
 
@@ -123,6 +127,7 @@ def calibrated(profile):
     """It also fetches the networks, because the devices cannot download."""
     for name in "DETR", "ViT-B":
         output_of(BIN / "hyps", "inspect", *NETWORKS[name])
+    print(f"7-Zip rates one core at {host_mips()} MIPS.", file=sys.stderr)
     core = bench("ResNet-50", 20)
     return f"{profile}:{2 * core['multiply_adds'] / core['median_ms'] / 1e6:.1f}"
 
@@ -156,8 +161,9 @@ def main():
     os.chdir(os.environ["HYPS_NETWORKS"])
     options.profile = calibrated(options.profile)
     print_row(f"Profile {options.profile}", "Figure", "Target", "Images/s", "One device",
-              "Predicted", "MB per image", "Predicted MB", "Seconds to the plan")
-    print_row(*["---"] * 9)
+              "Predicted", "MB per image", "Predicted MB", "Seconds to the plan",
+              "The services' part of the first Pi")
+    print_row(*["---"] * 10)
     for network, devices, memory, load, target in CASES:
         name = f"{network} on {devices} x {memory} MB, {load}"
         if not re.search(options.only, name):
@@ -165,15 +171,15 @@ def main():
         with one_device(options.profile, network) as baseline:
             rounds = [measure(options, baseline, network, devices, memory, load)
                       for _ in range(options.rounds)]
-        speedup, rate, alone, predicted, *written, ready_s = median_low(
+        speedup, rate, alone, predicted, *written, ready_s, busy = median_low(
             (row[0] / row[1], *row) for row in rounds)
         if load == "one image":
             predicted = ready_s = "–"
-        print_row(name, speedup, target, rate, alone, predicted, *written, ready_s)
+        print_row(name, speedup, target, rate, alone, predicted, *written, ready_s, busy)
     for name, figure, target in (("DETR, seconds to plan for latency", planning_seconds, 5),
                                  ("DETR, time over the faster peer's", time_over_peers, 0.95)):
         if re.search(options.only, name):
-            print_row(name, figure(), target, *["–"] * 6)
+            print_row(name, figure(), target, *["–"] * 7)
 
 
 if __name__ == "__main__":

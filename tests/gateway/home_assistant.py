@@ -182,7 +182,7 @@ class Ntfy(unittest.TestCase):
     @unittest.skipUnless(os.geteuid() == 0, "emulated devices need root")
     def test_a_pulled_cable_gives_one_message_and_its_return_another(self):
         cluster, address = self.enterContext(PiCluster()), "10.77.0.1:8000"
-        cluster.start(3, "64M", "pi5:80", 0.25)
+        cluster.start(3, "64M", "pi5:80", 0.25, limits_services=False)
         cluster.spawn("hub", PROGRAMS / "ntfy", "serve", "--listen-http", address)
         cluster.deploy(ROOT / "models/shapes.onnx")
         eventually(lambda: fetch(f"http://{address}/v1/health"))

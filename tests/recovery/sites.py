@@ -13,19 +13,19 @@ __all__ = ["BIN", "ROOT", "Installation", "SecuredInstallation", "eventually"]
 SHAPES, STAR = ROOT / "models/shapes.onnx", ROOT / "models/images/star.jpg"
 
 
-def start_broker(site, more=""):
+def start_broker(site, more="", launcher=BIN):
     if site.tls:
         return site.broker("broker", site.port, more)
     settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
     (site.home / "broker.conf").write_text(
         "user root\n" + settings.replace("1883", f"{site.port} 127.0.0.1") + more)
-    site.spawn("broker", BIN / "hyps-gateway", "--launch-broker", "broker.conf", "run",
+    site.spawn("broker", launcher / "hyps-gateway", "--launch-broker", "broker.conf", "run",
                os.environ.get("MOSQUITTO", "/usr/sbin/mosquitto"))
     eventually(lambda: socket.create_connection(("127.0.0.1", site.port)).close() is None)
 
 
-def start(site, workers=1, memory="64M", broker="", **hub):
-    start_broker(site, broker)
+def start(site, workers=1, memory="64M", broker="", launcher=BIN, **hub):
+    start_broker(site, broker, launcher)
     site.service("hub", metrics_port=0, **hub)
     site.service("manager")
     for name in (f"w{i + 1}" for i in range(workers)):

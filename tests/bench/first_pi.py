@@ -1,0 +1,79 @@
+#!/usr/bin/python3
+"""Measures the CPU time of the hub and the broker per image, against the previous release
+(README.md, "The first Pi")."""
+import argparse
+import contextlib
+import itertools
+import os
+import statistics
+import sys
+import time
+from pathlib import Path
+
+from pi_cluster import cpu_seconds
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests/recovery"), str(ROOT / "tests/material")]
+from plain import Publisher, Subscriber  # noqa: E402
+from releases import releases  # noqa: E402
+from sites import BIN, SHAPES, Installation, eventually, start  # noqa: E402
+
+IN_FLIGHT = 20
+# Each has the options of the deployment, the images of a batch and the target.
+CASES = {"Shapes, uncut": ([SHAPES], 400, 0.65),
+         "ResNet-50, split": (["hf:microsoft/resnet-50", "--objective", "throughput"], 60, 0.5)}
+
+
+def cpu_ms(site, service):
+    return 1000 * cpu_seconds(site.processes[service])
+
+
+class Stream(Installation):
+    def __init__(self, programs, options):
+        super().__init__(programs)
+        self.environment |= {key: value for key, value in os.environ.items()
+                             if key.startswith(("HF_", "SSL_", "CURL_"))}
+        self.environment["XDG_CACHE_HOME"] = os.path.expanduser("~/.cache")
+        start(self, workers=6, launcher=programs).hyps("deploy", *options, "--name", "shapes")
+        address = "127.0.0.1", self.port
+        self.subscriber = self.enter_context(contextlib.closing(Subscriber(address)))
+        self.publisher = self.enter_context(contextlib.closing(Publisher(address)))
+
+    def measure(self, photos, count):
+        """Returns the hub's and the broker's ms per image."""
+        sent, outcomes = self.publisher.digests, self.subscriber.outcomes
+        before = {service: cpu_ms(self, service) for service in ("hub", "broker")}
+        for photo in itertools.islice(itertools.cycle(photos), count):
+            while len(sent) - len(outcomes) >= IN_FLIGHT:
+                time.sleep(0.002)
+            self.publisher.send(image=photo)
+        eventually(lambda: len(outcomes) >= len(sent))
+        assert {outcome["state"] for outcome in outcomes} == {"done"}
+        return [(cpu_ms(self, service) - ms) / count for service, ms in before.items()]
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", default="", help="the beginning of a row's name")
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--against", type=Path, default=releases()[-1].bin, metavar="FOLDER",
+                        help="the programs to compare with")
+    arguments = parser.parse_args()
+    files = sorted((Path(os.environ["HYPS_ASSETS"]) / "coco").glob("*.jpg"))
+    photos = [file.read_bytes() for file in files[:20]]
+    print("| Model | Hub | Broker | Hub before | Broker before | Share | Target |\n"
+          + "|---" * 7 + "|")
+    for name, (options, count, target) in CASES.items():
+        if not name.startswith(arguments.only):
+            continue
+        with Stream(BIN, options) as new, Stream(arguments.against, options) as old:
+            # Weights still travel during the first round.
+            rounds = [new.measure(photos, count) + old.measure(photos, count)
+                      for _ in range(1 + arguments.rounds)][1:]
+        times = " | ".join(f"{statistics.median(column):.2f}" for column in zip(*rounds))
+        share = statistics.median(sum(row[:2]) / sum(row[2:]) for row in rounds)
+        print(f"| {name} | {times} | {share:.2f} | {target} |", flush=True)
+
+
+if __name__ == "__main__":
+    main()
