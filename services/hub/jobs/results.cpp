@@ -129,10 +129,7 @@ bool is_answer_topic(const Config& config, const std::string& topic) {
 
 void Publisher::publish_event(const JobSummary& job, const TimelineEvent& event) {
   if (is_internal(job) || !job.is_promised) return;
-  // A packet costs more than its events, and among this many jobs a result soon takes them along.
-  constexpr std::size_t kManyJobs = 8;
-  io_.publish_line(bus::events_topic(job.model), to_line(job, event),
-                   job.keeps_newest || s_.jobs.active().size() >= kManyJobs);
+  io_.publish_line(bus::events_topic(job.model), to_line(job, event), job.keeps_newest);
 }
 
 void Publisher::add(Finished job) {

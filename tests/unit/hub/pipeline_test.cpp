@@ -54,20 +54,6 @@ TEST_F(PipelineStages, SlowTransfersDoubleTheCredits) {
   EXPECT_EQ(running_jobs(), 8);
 }
 
-TEST(JobEvents, WaitForTheNextResultOnlyAmongManyJobs) {
-  Config config = counted_config();
-  config.jobs_in_flight = 16;
-  World w(config);
-  w.add_worker("w1", true);
-  w.run_dry();
-  w.deploy();
-  for (int i = 1; i <= 9; ++i) w.infer("job" + std::to_string(i));
-  EXPECT_THAT(w.events("job7", "accepted"), testing::SizeIs(1));
-  EXPECT_THAT(w.events("job9", "accepted"), testing::IsEmpty());
-  w.advance(250);
-  EXPECT_THAT(w.events("job9", "accepted"), testing::SizeIs(1));
-}
-
 TEST_F(PipelineStages, AWorkerBesideTheHubYieldsToAnIdleOne) {
   w_.from_worker("w2", protocol::Pace{10, 1, "pi2", 1});
   for (const auto& [machine, expected] : {std::pair{"pi1", "w2"}, {"pi3", "w1"}}) {
