@@ -58,13 +58,20 @@ function(hyps_test_programs kind)
     set(cost 0)
     set(processors 1)
     set(timeout 600)
+    set(filter *)
     if(program STREQUAL chaos_soak)
       set(cost 1000)
       set(processors 2) # It sends images at a fixed rate, however busy the machine is.
     elseif(program STREQUAL unit_engine)
       set(timeout 1200) # One test repeats all others, with the CPU time that the tests of real processes leave.
+    elseif(program STREQUAL integration_cli)
+      # Each of its commands quantises a detector, which takes a third of a command's timeout on a slow core.
+      set(alone SpeedOptions.FastGivesEachImageItsOwnShape*)
+      set(filter *-${alone})
+      gtest_discover_tests(${program} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${program}. TEST_FILTER ${alone}
+                           PROPERTIES LABELS ${kind} TIMEOUT ${timeout} RUN_SERIAL ON)
     endif()
-    gtest_discover_tests(${program} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${program}.
+    gtest_discover_tests(${program} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${program}. TEST_FILTER ${filter}
                          PROPERTIES LABELS ${kind} TIMEOUT ${timeout} COST ${cost} PROCESSORS ${processors})
     add_dependencies(${kind}_tests ${program})
   endforeach()
