@@ -65,12 +65,11 @@ class CompressorTest : public testing::Test {
 };
 
 TEST_F(CompressorTest, LeavesAJpegFileAlone) {
-  link = kSlow;
-  Compressor automatic("auto", rate);
+  Compressor on("on", rate);
   const Blob jpeg = Blob::of("\xff\xd8\xff\xe0" + std::string(large.text()));
-  EXPECT_EQ(send(automatic, jpeg), jpeg.size());
+  EXPECT_EQ(send(on, jpeg), jpeg.size());
   EXPECT_EQ(sent.value_or(Sent()).wire_bytes, jpeg.size());
-  EXPECT_TRUE(compresses_soon(automatic));
+  EXPECT_LT(send(on, large), large.size() / 2);
 }
 
 TEST_F(CompressorTest, CompressesAlwaysOrNeverWhenToldSo) {
