@@ -11,7 +11,6 @@ import itertools
 import json
 import os
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -23,6 +22,9 @@ from statistics import median
 
 import accuracy
 import numpy as np
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "gateway"))
+from ports import free_port  # noqa: E402
 
 BIN = Path(os.environ.get("HYPS_BIN", Path(__file__).parents[2] / "build/release/bin")).resolve()
 ASSETS = Path(os.environ["HYPS_ASSETS"])
@@ -151,8 +153,7 @@ def speed(names, rounds):
 @contextlib.contextmanager
 def cluster():
     """Gives the command for a local cluster."""
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    port = free_port()
     with tempfile.TemporaryDirectory(dir=".") as home, open("up.log", "w") as log:
         up = subprocess.Popen([BIN / "hyps", "up", "--workers", "2", "--memory", "2G", "--port",
                                str(port), "--dir", home], stdout=log, stderr=log)

@@ -4,7 +4,6 @@ import {execFile, spawn} from 'node:child_process';
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
-import {createServer} from 'node:net';
 import {homedir, tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
@@ -27,13 +26,6 @@ export async function until(what, condition, ms = 30_000) {
   }
 }
 
-const freePort = () => new Promise(resolve => {
-  const server = createServer().listen(0, '127.0.0.1', () => {
-    const {port} = server.address();
-    server.close(() => resolve(port));
-  });
-});
-
 class Processes {
   folder = mkdtempSync(join(tmpdir(), 'hyps-page-cluster.'));
   environment = {...process.env, HOME: this.folder};
@@ -46,6 +38,12 @@ class Processes {
     child.ended = new Promise(resolve => child.on('exit', resolve));
     this.children.push(child);
     return child;
+  }
+  // The ports stay reserved until stop().
+  async freePorts(count) {
+    const script = `import ports, signal; print(*(ports.free_port() for _ in range(${count})), flush=True); signal.pause()`;
+    const holder = this.start('python3', ['-Bc', script], {PYTHONPATH: join(root, 'tests/gateway')});
+    return (await until('free ports', () => holder.text.match(/^([\d ]+)\n/)))[1].split(' ').map(Number);
   }
   async stop() {
     for (const child of this.children.reverse()) {
@@ -84,7 +82,7 @@ export class GuardedHub extends Processes {
   static PASSWORDS = {hub: 'secret', guest: 'sésame "1"', stranger: 'here'};
 
   async up() {
-    const [port, pagePort] = [await freePort(), await freePort()];
+    const [port, pagePort] = await this.freePorts(2);
     const file = (name, text) => {
       writeFileSync(join(this.folder, name), text, {mode: 0o600});
       return join(this.folder, name);
@@ -133,8 +131,8 @@ export class ClosedCluster extends Processes {
   }
   async up() {
     const {certs, isSecure} = this;
-    const ports = {1883: await freePort(), 8883: await freePort(), 8884: await freePort(), 8080: await freePort()};
-    const httpPort = await freePort();
+    const [httpPort, ...free] = await this.freePorts(5);
+    const ports = Object.fromEntries([1883, 8883, 8884, 8080].map((port, i) => [port, free[i]]));
     await this.hyps('certs', 'init', '--folder', certs, '--broker-settings', join(root, 'deploy/mosquitto.conf'), '--passwords', isSecure ? 'tls' : 'plain');
     for (const id of this.workers) await this.hyps('certs', 'issue', id, '--as', 'worker', '--folder', certs);
     const settings = join(certs, 'mosquitto.conf');
@@ -152,7 +150,9 @@ export class ClosedCluster extends Processes {
                                      HYPS_ACCESS_HOST: '127.0.0.1', HYPS_ACCESS_HTTP_PORT: String(httpPort)});
     this.gatewayUrl = `${isSecure ? 'https' : 'http'}://127.0.0.1:${httpPort}`;
     Object.assign(this, {url: `http://127.0.0.1:${ports[8080]}`, nodeUrls: [this.gatewayUrl], authority: join(certs, 'ca.crt')});
-    await until('the hub', () => this.hyps('get', 'status').catch(() => false));
+    await until('the hub', () => this.hyps('get', 'status').catch(() => false)).catch(error => {
+      throw new Error([error.message, ...this.children.map(child => child.text)].join('\n'));
+    });
     await addLogins(this);
   }
   hyps(...words) {

@@ -154,9 +154,11 @@ class WithACluster(unittest.TestCase):
 
 class WithABrokerOnly(unittest.TestCase):
     def test_it_wants_a_password_and_has_an_access_list(self) -> None:
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            port = free.getsockname()[1]
+        holder = socket.socket()  # It reserves the port, on which only the broker may listen.
+        self.addCleanup(holder.close)
+        holder.bind(("127.0.0.1", 0))
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        port = holder.getsockname()[1]
         broker = f"127.0.0.1:{port}"
         with self.assertRaisesRegex(hyps.HypsError, f"{broker}: .*refused") as raised:
             hyps.Cluster(broker)
