@@ -11,6 +11,7 @@ import time
 from pathlib import Path
 
 import numpy as np
+from pi_cluster import cpu_seconds
 from PIL import Image
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -87,9 +88,7 @@ class Pi(Installation):
 
     def cpu_ms(self):
         """Returns the CPU time of the hub and the broker together."""
-        fields = (Path(f"/proc/{self.processes[name].pid}/stat").read_text().split()
-                  for name in ("hub", "broker"))
-        return sum(int(one[13]) + int(one[14]) for one in fields) * 1000 / os.sysconf("SC_CLK_TCK")
+        return 1000 * sum(cpu_seconds(self.processes[name]) for name in ("hub", "broker"))
 
     def stream(self, rate, images, **how):
         total = len(self.publisher.digests) + images

@@ -18,38 +18,49 @@ from plain import Publisher, Subscriber  # noqa: E402
 from releases import releases  # noqa: E402
 from sites import BIN, SHAPES, Installation, eventually, start  # noqa: E402
 
-IN_FLIGHT = 20
 # Each has the options of the deployment, the images of a batch and the target.
 CASES = {"Shapes, uncut": ([SHAPES], 400, 0.65),
          "ResNet-50, split": (["hf:microsoft/resnet-50", "--objective", "throughput"], 60, 0.5)}
 
 
-def cpu_ms(site, service):
-    return 1000 * cpu_seconds(site.processes[service])
+def read_photos():
+    files = sorted((Path(os.environ["HYPS_ASSETS"]) / "coco").glob("*.jpg"))
+    return [file.read_bytes() for file in files[:20]]
 
 
-class Stream(Installation):
-    def __init__(self, programs, options):
-        super().__init__(programs)
-        self.environment |= {key: value for key, value in os.environ.items()
+class Stream:
+    """Deploys a model on a running installation, and sends it photos from a plain client."""
+
+    def __init__(self, site, options, port, login=None):
+        self.site = site
+        site.environment |= {key: value for key, value in os.environ.items()
                              if key.startswith(("HF_", "SSL_", "CURL_"))}
-        self.environment["XDG_CACHE_HOME"] = os.path.expanduser("~/.cache")
-        start(self, workers=6, launcher=programs).hyps("deploy", *options, "--name", "shapes")
-        address = "127.0.0.1", self.port
-        self.subscriber = self.enter_context(contextlib.closing(Subscriber(address)))
-        self.publisher = self.enter_context(contextlib.closing(Publisher(address)))
+        site.environment["XDG_CACHE_HOME"] = os.path.expanduser("~/.cache")
+        site.hyps("deploy", *options, "--name", "shapes")
+        self.subscriber, self.publisher = (
+            site.enter_context(contextlib.closing(client(("127.0.0.1", port), login=login)))
+            for client in (Subscriber, Publisher))
 
-    def measure(self, photos, count):
+    def cpu_ms(self):
+        return [1000 * cpu_seconds(self.site.processes[name]) for name in ("hub", "broker")]
+
+    def measure(self, photos, count, in_flight=20):
         """Returns the hub's and the broker's ms per image."""
         sent, outcomes = self.publisher.digests, self.subscriber.outcomes
-        before = {service: cpu_ms(self, service) for service in ("hub", "broker")}
+        before = self.cpu_ms()
         for photo in itertools.islice(itertools.cycle(photos), count):
-            while len(sent) - len(outcomes) >= IN_FLIGHT:
+            while len(sent) - len(outcomes) >= in_flight:
                 time.sleep(0.002)
             self.publisher.send(image=photo)
         eventually(lambda: len(outcomes) >= len(sent))
         assert {outcome["state"] for outcome in outcomes} == {"done"}
-        return [(cpu_ms(self, service) - ms) / count for service, ms in before.items()]
+        return [(end - begin) / count for begin, end in zip(before, self.cpu_ms())]
+
+
+@contextlib.contextmanager
+def stream_of(programs, options):
+    with Installation(programs) as site:
+        yield Stream(start(site, workers=6, launcher=programs), options, site.port)
 
 
 def main():
@@ -59,14 +70,13 @@ def main():
     parser.add_argument("--against", type=Path, default=releases()[-1].bin, metavar="FOLDER",
                         help="the programs to compare with")
     arguments = parser.parse_args()
-    files = sorted((Path(os.environ["HYPS_ASSETS"]) / "coco").glob("*.jpg"))
-    photos = [file.read_bytes() for file in files[:20]]
+    photos = read_photos()
     print("| Model | Hub | Broker | Hub before | Broker before | Share | Target |\n"
           + "|---" * 7 + "|")
     for name, (options, count, target) in CASES.items():
         if not name.startswith(arguments.only):
             continue
-        with Stream(BIN, options) as new, Stream(arguments.against, options) as old:
+        with stream_of(BIN, options) as new, stream_of(arguments.against, options) as old:
             # Weights still travel during the first round.
             rounds = [new.measure(photos, count) + old.measure(photos, count)
                       for _ in range(1 + arguments.rounds)][1:]
