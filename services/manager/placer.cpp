@@ -117,6 +117,8 @@ Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
     for (const planning::Device& device : devices) give_whole_layers(device.id);
   }
   complete_fused(plan, old, devices, new_epoch(), wanted);
+  if (policy.is_pipeline && policy.has_copies)
+    add_tiny_steps(plan, old, devices, others.with_copies, new_epoch(), wanted);
   add_reserves(plan, old, devices, others.with_copies, new_epoch(), wanted);
   if (!wanted.problem.empty() && c_.hub.omits_unlike_workers(model.name))
     wanted.problem +=

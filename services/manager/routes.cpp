@@ -1,7 +1,10 @@
 #include "services/manager/routes.hpp"
 
 #include <algorithm>
+#include <utility>
 
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/holdings.hpp"
 #include "common/plan/planning/policy.hpp"
@@ -238,6 +241,17 @@ bool may_have_more(const Partition& part) {
   return part.replication.replicas <= 1 && part.worker.text.empty();
 }
 
+// Whether the step costs less than its own trip through the hub, if it follows this stage.
+bool is_tiny_after(const Partition& step, const Partition& stage) {
+  constexpr std::int64_t kMinFlopsRatio = 50;
+  const auto is_small = [](const cnn::Value& map) {
+    return std::cmp_less_equal(map.bytes(), bus::kSmallTensorBytes);
+  };
+  return stage.kind == partition::Kind::vertical &&
+         step.cost.flops <= stage.cost.flops / kMinFlopsRatio &&
+         std::ranges::all_of(stage.outputs, is_small);
+}
+
 // Behind those that there are.
 void add_route(const PartitionName& name, const WorkerId& worker, const std::vector<Route>& old,
                Epoch& new_epoch, std::vector<Route>& routes) {
@@ -292,6 +306,29 @@ void complete_fused(const Plan& plan, const std::vector<Route>& old,
       if (!may_have_more(*end) || std::ranges::count(others[end->name], worker) > 0) continue;
       add_route(end->name, worker, old, new_epoch, routing.routes);
     }
+  }
+}
+
+void add_tiny_steps(const Plan& plan, const std::vector<Route>& old,
+                    const std::vector<Device>& devices, const Held& held, Epoch new_epoch,
+                    Routing& routing) {
+  Holdings all = holdings_of(plan, routing.routes, held);
+  const auto add_beside = [&](const Partition& step, const Partition& stage) {
+    WorkersOf workers = workers_of(routing.routes);
+    if (!may_have_more(step) || stage.replication.votes() || workers[step.name].empty()) return;
+    for (const WorkerId& worker : workers[stage.name]) {
+      const Device* device = find_device(devices, worker);
+      if (device == nullptr || std::ranges::count(workers[step.name], worker) > 0 ||
+          !is_eligible(step, *device) || all.more(step, worker) > all.room(*device))
+        continue;
+      all.add(step, worker);
+      add_route(step.name, worker, old, new_epoch, routing.routes);
+    }
+  };
+  const std::vector<Partition>& parts = plan.partitions;
+  if (partition::network_decodes(plan)) add_beside(parts[0], parts[1]);
+  for (const std::size_t index : {parts.size() - 2, parts.size() - 1}) {
+    if (is_tiny_after(parts[index], parts[index - 1])) add_beside(parts[index], parts[index - 1]);
   }
 }
 

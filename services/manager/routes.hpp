@@ -55,6 +55,11 @@ void add_copies(const partition::Plan& plan, const std::vector<protocol::Route>&
 void complete_fused(const partition::Plan& plan, const std::vector<protocol::Route>& old,
                     const std::vector<planning::Device>& devices, Epoch new_epoch,
                     Routing& routing);
+// Gives each worker of a pipeline's stage the tiny steps next to that stage, where they fit. The
+// hub can then assign them together.
+void add_tiny_steps(const partition::Plan& plan, const std::vector<protocol::Route>& old,
+                    const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
+                    Routing& routing);
 // The routes that the plan cannot do without. Copies and helpers yield to other models, apart from
 // the given `helpers`.
 std::vector<protocol::Route> essential_routes(const partition::Plan& plan,

@@ -40,7 +40,12 @@ constexpr Milliseconds kMaxPreloadDelay{3000};
 
 // Overlapping would keep a partition that gains from batches from ever forming one.
 bool may_overlap(const TaskKey& task, const Partition& partition) {
-  return protocol::stages_of(task.partition).size() > 1 && !partition.gains_from_batches;
+  return protocol::is_fused(task.partition) && !partition.gains_from_batches;
+}
+
+bool runs_before(const Task& task, const Task* other) {
+  return other == nullptr ||
+         std::pair(!task.is_awaited, task.id) < std::pair(!other->is_awaited, other->id);
 }
 
 // The decoded image and the raw outputs.
@@ -314,7 +319,8 @@ void Core::on(const Computed& event) {
   bool awaits_next = false;
   for (const Step& step : tasks_.take_unblocked(key->job)) {
     start_step(step);
-    awaits_next = awaits_next || (!step.digests_only && tasks_.find(step.task) != nullptr);
+    if (Task* next = tasks_.find(step.task); next != nullptr && !step.digests_only)
+      awaits_next = next->is_awaited = true;
   }
   if (!awaits_next) send_results_of(key->job);
 }
@@ -372,7 +378,8 @@ void Core::send_results(const TaskKey& key, Task& task) {
     if (std::ranges::count(task.kept, output.ref.tensor) > 0) continue;
     const std::uint64_t stream = ++next_stream_;
     task.streams.insert(stream);
-    effects_.emplace_back(SendTensor{stream, key, task.epoch, output.ref.tensor, output.data});
+    effects_.emplace_back(
+        SendTensor{stream, key, task.epoch, output.ref.tensor, output.data, task.is_stored});
   }
 }
 
@@ -560,12 +567,12 @@ Task* Core::choose_task(Partition*& partition) {
     if (task.state != TaskState::ready) continue;
     Partition* candidate = partitions_.next_for(key);
     if (candidate == nullptr) continue;
-    if (oldest == nullptr || task.id < oldest->id) {
+    if (runs_before(task, oldest)) {
       oldest = &task;
       of_oldest = candidate;
     }
     if (candidate->state != PartitionState::loaded) continue;
-    if (oldest_loaded == nullptr || task.id < oldest_loaded->id) {
+    if (runs_before(task, oldest_loaded)) {
       oldest_loaded = &task;
       of_loaded = candidate;
     }

@@ -129,6 +129,7 @@ struct SendTensor {  // as a chunk stream; answered by Sent
   Epoch epoch = 0;
   std::string tensor;
   Blob data;
+  bool is_stored = false;  // See Step::is_stored.
 };
 struct StopSending {
   std::uint64_t stream = 0;

@@ -218,7 +218,8 @@ void Shell::perform(const SendTensor& effect) {
                                                     effect.tensor, effect.data);
   auto stop = std::make_shared<std::atomic<bool>>(false);
   sending_[effect.stream] = stop;
-  const auto encode = compressor_.encoder({.task = effect.task, .tensor = effect.tensor});
+  const auto encode = compressor_.encoder(
+      {.task = effect.task, .tensor = effect.tensor, .is_stored = effect.is_stored});
   const auto source = [writer, stop, ended = ended_, encode,
                        stream = effect.stream](std::size_t bytes) -> std::optional<Blob> {
     auto chunk = stop->load() ? std::nullopt : writer->next(bytes);

@@ -40,6 +40,8 @@ struct Task {
   std::set<std::string> shared;             // come with another task of the job, as its step says
   std::vector<std::string> kept;  // Outputs that its last step says to keep and not to send.
   bool wants_secure_digests = false;
+  bool is_stored = false;
+  bool is_awaited = false;     // The results of earlier steps wait for it, so it runs first.
   Milliseconds progress{0};    // the last time something came
   bool assigned_once = false;  // its partition was here while the task was
   int overtaken = 0;           // by tasks whose partition was loaded

@@ -1,6 +1,7 @@
 #include "services/worker/tasks.hpp"
 
 #include <algorithm>
+#include <optional>
 
 #include "common/plan/partition/plan.hpp"
 
@@ -23,14 +24,26 @@ std::uint64_t saturating_sum(const std::vector<TensorRef>& refs, std::uint64_t l
 
 bool is_same_job(const TaskKey& a, const TaskKey& b) { return a.job == b.job && a.plan == b.plan; }
 
-const TensorRef* find_output(const TaskMap& tasks, const TaskKey& reader, const std::string& name) {
+// An input of a chained step is enclosed in it, or is the output of an earlier step.
+std::optional<TensorRef> find_input(const TaskMap& tasks, const Step& step,
+                                    const std::string& name) {
+  for (const auto& [tensor, data] : step.enclosed) {
+    if (tensor == name) return TensorRef{name, data.size(), digest_of(data.bytes())};
+  }
   for (const auto& [key, task] : tasks) {
-    if (!is_same_job(key, reader)) continue;
+    if (!is_same_job(key, step.task)) continue;
     for (const Output& output : task.outputs) {
-      if (output.ref.tensor == name) return &output.ref;
+      if (output.ref.tensor == name) return output.ref;
     }
   }
-  return nullptr;
+  return std::nullopt;
+}
+
+void take_output_rules(Task& task, const Step& step) {
+  task.digests_only = step.digests_only;
+  task.kept = step.kept;
+  task.wants_secure_digests = step.wants_secure_digests;
+  task.is_stored = step.is_stored;
 }
 
 }  // namespace
@@ -107,9 +120,7 @@ Tasks::Outcome Tasks::on_step(const Step& step, Milliseconds now) {
     // What is here, computed or not, is what the new epoch wants too.
     ++counters_.repeated;
     task->epoch = step.epoch;
-    task->digests_only = step.digests_only;
-    task->kept = step.kept;
-    task->wants_secure_digests = step.wants_secure_digests;
+    take_output_rules(*task, step);
     if (task->state != TaskState::receiving) return Outcome::known;
     task->shared.insert(step.shared.begin(), step.shared.end());
     take_shared(tasks_, step.task, *task);
@@ -123,11 +134,11 @@ Tasks::Outcome Tasks::on_step(const Step& step, Milliseconds now) {
 
 Tasks::Outcome Tasks::take_step(Task& task, const Step& step, Milliseconds now) {
   task.has_run = true;
-  task.digests_only = step.digests_only;
-  task.kept = step.kept;
-  task.wants_secure_digests = step.wants_secure_digests;
+  take_output_rules(task, step);
   task.wanted = step.inputs;
   task.progress = now;
+  for (const auto& [tensor, data] : step.enclosed)
+    task.inputs.insert_or_assign(tensor, Input{data, digest_of(data.bytes())});
   counters_.mismatched += std::erase_if(task.inputs, [&](const auto& input) {
     const TensorRef* ref = task.wants(input.first);
     return ref == nullptr || !input.second.is(*ref);
@@ -153,9 +164,9 @@ std::vector<Step> Tasks::take_unblocked(const JobId& job) {
     if (step.task.job != job) return false;
     std::vector<TensorRef> inputs;
     for (const std::string& name : step.shared) {
-      const TensorRef* output = find_output(tasks_, step.task, name);
-      if (output == nullptr) return false;
-      inputs.push_back(*output);
+      auto input = find_input(tasks_, step, name);
+      if (!input) return false;
+      inputs.push_back(std::move(*input));
     }
     ready.emplace_back(step).inputs = std::move(inputs);
     return true;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/base/compression/pieces.hpp"
+
 namespace hyps::compression {
 
 namespace {
@@ -36,7 +38,8 @@ void Choice::tried(std::size_t raw, std::size_t compressed, Time took, double li
   known_ = true;
   last_took_ = took;
   last_ = now;
-  pays_ = gain(ratio_, link, cost_) >= (pays_ ? kEnds : kBegins);
+  pays_ = (is_stored_ && ratio_ <= kMaxStoredRatio) ||
+          gain(ratio_, link, cost_) >= (pays_ ? kEnds : kBegins);
 }
 
 }  // namespace hyps::compression

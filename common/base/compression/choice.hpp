@@ -19,6 +19,9 @@ class Choice {
   // ... and of this where nothing that a try could find would make it pay.
   static constexpr Time kHopelessPause = std::chrono::seconds(10);
 
+  // With `is_stored`, the hub would compress the feature maps anyway, so the link does not matter.
+  explicit Choice(bool is_stored = false) : is_stored_(is_stored) {}
+
   // Whether the next chunk is to be compressed: it pays, or it is time to find out. `link` carries
   // so many bytes a second; 0: not known, then it does not pay.
   [[nodiscard]] bool wants(double link, Time now) const;
@@ -34,6 +37,7 @@ class Choice {
   // Over the costs.
   [[nodiscard]] static double gain(double ratio, double link, double cost);
 
+  bool is_stored_;
   bool pays_ = false;
   bool known_ = false;
   double ratio_ = 1;

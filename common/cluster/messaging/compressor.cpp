@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "common/base/compression/incompressible.hpp"
 #include "common/cluster/messaging/stream.hpp"
 #include "common/cluster/protocol/codec.hpp"
 
@@ -41,14 +40,13 @@ protocol::Chunk Compressor::choose(compression::Choice& choice, protocol::Chunk 
 Compressor::Encoder Compressor::encoder(const Way& way, std::function<void(Sent)> sent) {
   if (choices_.size() >= kMaxWays) choices_.clear();  // what was measured is measured again
   auto& choice = choices_[way.task.plan.text + "/" + way.task.partition.text + "/" + way.tensor +
-                          "/" + way.peer];
-  if (choice == nullptr) choice = std::make_shared<compression::Choice>();
+                          "/" + way.peer + (way.is_stored ? "/stored" : "")];
+  if (choice == nullptr) choice = std::make_shared<compression::Choice>(way.is_stored);
   return [mode = mode_, link_rate = link_rate_, choice, further = way.further,
           sent = std::move(sent), counted = Sent{}](protocol::Chunk chunk) mutable {
     if (chunk.total < kLeastBytes || chunk.data.empty()) return protocol::encode(std::move(chunk));
-    if (chunk.offset == 0 && compression::is_incompressible(chunk.data)) mode = Mode::off;
     if (mode == Mode::on) chunk = compressed(std::move(chunk));
-    if (mode == Mode::automatic) {
+    if (mode == Mode::automatic && chunk.raw_bytes == 0) {
       chunk = choose(*choice, std::move(chunk), rate_of(link_rate(), further));
     }
     counted.bytes += chunk.size();

@@ -35,8 +35,9 @@ class Compressor {
   struct Way {
     protocol::TaskKey task;
     std::string tensor;
-    std::string peer = {};  // empty: there is only one
-    double further = 0;     // limits the rate beyond the broker; 0: not known
+    std::string peer = {};   // empty: there is only one
+    double further = 0;      // limits the rate beyond the broker; 0: not known
+    bool is_stored = false;  // The receiver stores it as a checkpoint.
   };
   // For one stream. `sent` is called by whoever encodes the last chunk of kLeastBytes or more.
   Encoder encoder(const Way& way, std::function<void(Sent)> sent = {});

@@ -15,8 +15,9 @@ namespace {
 
 constexpr std::size_t kMostSubmits = 8;  // of the largest size, at a time
 
-StreamReader no_streams(const Inbox::Bounds& bounds) {
-  return {bounds.tensor_bytes, bounds.all_bytes};
+StreamReader no_streams(const Inbox::Bounds& bounds, bool is_hub) {
+  return {bounds.tensor_bytes, bounds.all_bytes, StreamReader::Digests::compute,
+          /*keeps_pieces=*/is_hub};
 }
 
 // A Submit is a frame, whose own checksum covers the assembled stream.
@@ -52,7 +53,7 @@ Inbox::Inbox(std::string from_hub, Bounds bounds, std::function<void(News)> take
     : from_hub_(std::move(from_hub)),
       bounds_(bounds),
       take_(std::move(take)),
-      streams_(no_streams(bounds_)),
+      streams_(no_streams(bounds_, from_hub_.empty())),
       submits_(no_submits()) {}
 
 void Inbox::take(Message message, Milliseconds now) {
@@ -215,7 +216,7 @@ void Inbox::drop_silent(Milliseconds now) {
 }
 
 void Inbox::drop_all() {
-  streams_ = no_streams(bounds_);
+  streams_ = no_streams(bounds_, from_hub_.empty());
   submits_ = no_submits();
   processes_.clear();
 }

@@ -10,22 +10,36 @@ namespace hyps::bus {
 
 StreamWriter::StreamWriter(std::uint64_t stream, protocol::TaskKey task, Epoch epoch,
                            std::string tensor, Blob data)
-    : data_(std::move(data)) {
-  chunk_.stream = stream;
-  chunk_.task = std::move(task);
-  chunk_.epoch = epoch;
-  chunk_.tensor = std::move(tensor);
-  chunk_.total = data_.size();
+    : StreamWriter(stream, std::move(task), epoch, std::move(tensor), data.size()) {
+  add({std::move(data)});
+}
+
+StreamWriter::StreamWriter(std::uint64_t stream, protocol::TaskKey task, Epoch epoch,
+                           std::string tensor, std::size_t total)
+    : chunk_{stream, std::move(task), epoch, std::move(tensor), 0, total, {}} {}
+
+void StreamWriter::add(compression::Piece piece) {
+  if (!piece.data.empty()) pieces_.push_back(std::move(piece));
 }
 
 std::optional<protocol::Chunk> StreamWriter::next(std::size_t bytes) {
   if (done_) return std::nullopt;
-  const std::size_t left = data_.size() - chunk_.offset;
-  const std::size_t size = std::min(left, std::max<std::size_t>(bytes, 1));
   protocol::Chunk chunk = chunk_;
-  chunk.data = data_.slice(chunk_.offset, size);
-  chunk_.offset += size;
-  done_ = chunk_.offset == data_.size();
+  if (!pieces_.empty()) {
+    compression::Piece& piece = pieces_.front();
+    if (piece.raw_bytes != 0 && piece.data.size() > bytes) {
+      auto raw = compression::expand({&piece, 1});
+      if (!raw) return std::nullopt;  // The receiver notices that the stream is incomplete.
+      piece = {std::move(*raw)};
+    }
+    const std::size_t size = std::min(piece.data.size(), std::max<std::size_t>(bytes, 1));
+    chunk.data = piece.data.slice(0, size);
+    chunk.raw_bytes = piece.raw_bytes;
+    piece.data = piece.data.slice(size, piece.data.size() - size);
+    if (piece.data.empty()) pieces_.pop_front();
+  }
+  chunk_.offset += chunk.size();
+  done_ = chunk_.offset == chunk_.total;
   return chunk;
 }
 
@@ -56,6 +70,37 @@ Blob Assembly::part(std::shared_ptr<const Assembly> whole, std::size_t offset, s
   return {std::move(whole), bytes};
 }
 
+// The copy lets go of the packet, and the least size bounds the number of pieces.
+void Assembly::keep(const compression::Piece& piece) {
+  constexpr std::size_t kMinBytes = 4096;
+  if (piece.raw_bytes < kMinBytes || piece.data.size() >= piece.raw_bytes) return;
+  compression::Piece copy{Blob::copy_of(piece.data.bytes()), piece.raw_bytes};
+  const std::scoped_lock lock(mutex_);
+  kept_.emplace(filled(), std::move(copy));
+}
+
+compression::Piece Assembly::piece_at(std::shared_ptr<const Assembly> whole, std::size_t offset) {
+  std::size_t end = whole->filled();
+  if (offset >= end) return {};
+  if (const std::scoped_lock lock(whole->mutex_); !whole->kept_.empty()) {
+    const auto next = whole->kept_.lower_bound(offset);
+    if (next != whole->kept_.end() && next->first == offset) return next->second;
+    if (next != whole->kept_.end()) end = std::min(end, next->first);
+  }
+  return {part(std::move(whole), offset, end - offset)};
+}
+
+compression::Pieces Assembly::pieces(const std::shared_ptr<const Assembly>& whole) {
+  compression::Pieces all;
+  if (const std::scoped_lock lock(whole->mutex_); whole->kept_.empty()) return all;
+  for (std::size_t offset = 0; offset < whole->size(); offset += all.back().size()) {
+    compression::Piece& piece = all.emplace_back(piece_at(whole, offset));
+    // A slice would keep the whole assembly in memory.
+    if (piece.raw_bytes == 0) piece.data = Blob::copy_of(piece.data.bytes());
+  }
+  return all;
+}
+
 namespace {
 
 Error about(const protocol::Chunk& chunk, ErrorKind kind, const std::string& what) {
@@ -70,7 +115,7 @@ bool StreamReader::Stream::is_of(const protocol::Chunk& chunk) const {
          arrival.task == chunk.task;
 }
 
-Status StreamReader::Stream::append(const protocol::Chunk& chunk) {
+Status StreamReader::Stream::append(const protocol::Chunk& chunk, bool keeps_pieces) {
   const std::size_t known = data->filled() - chunk.offset;
   if (known >= chunk.size()) return {};
   std::span<const std::byte> news;
@@ -82,6 +127,7 @@ Status StreamReader::Stream::append(const protocol::Chunk& chunk) {
     const auto room = data->room(chunk.raw_bytes);
     const Status whole = compression::decompress(chunk.data.bytes(), room);
     if (!whole.ok()) return about(chunk, ErrorKind::corrupt, whole.error().message);
+    if (keeps_pieces) data->keep({chunk.data, chunk.raw_bytes});
     data->filled_up(chunk.raw_bytes);
     news = room;
   }
@@ -164,12 +210,13 @@ Result<std::optional<Arrival>> StreamReader::append(Streams::iterator found,
     return about(chunk, ErrorKind::corrupt, "a chunk is missing; it has to be sent again");
   }
   stream.last = now;
-  if (const Status status = stream.append(chunk); !status.ok()) {
+  if (const Status status = stream.append(chunk, keeps_pieces_); !status.ok()) {
     forget(found);
     return status.error();
   }
   if (stream.data->filled() < stream.total) return std::optional<Arrival>();
   Arrival arrival = std::move(stream.arrival);
+  arrival.pieces = Assembly::pieces(stream.data);
   arrival.data = Assembly::part(std::move(stream.data), 0, stream.total);
   if (stream.digester) arrival.digest = stream.digester->result();
   arrival.took = now - stream.began;

@@ -6,12 +6,14 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/compression/pieces.hpp"
 #include "common/base/memory.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
@@ -24,13 +26,20 @@ class StreamWriter {
  public:
   StreamWriter(std::uint64_t stream, protocol::TaskKey task, Epoch epoch, std::string tensor,
                Blob data);
+  // For a tensor of `total` bytes whose data is added piece by piece.
+  StreamWriter(std::uint64_t stream, protocol::TaskKey task, Epoch epoch, std::string tensor,
+               std::size_t total);
+  // A compressed piece leaves as it is, unless it is too large for a chunk.
+  void add(compression::Piece piece);
   // The next chunk with at most `bytes` of data; nullopt when all is out. An empty tensor is one
-  // empty chunk.
+  // empty chunk. REQUIRES: !needs_piece().
   std::optional<protocol::Chunk> next(std::size_t bytes);
+  [[nodiscard]] bool needs_piece() const { return pieces_.empty() && offset() < chunk_.total; }
+  [[nodiscard]] std::size_t offset() const { return chunk_.offset; }
 
  private:
   protocol::Chunk chunk_;
-  Blob data_;
+  std::deque<compression::Piece> pieces_;
   bool done_ = false;
 };
 
@@ -56,7 +65,16 @@ class Assembly {
   // REQUIRES: offset + size <= filled()
   static Blob part(std::shared_ptr<const Assembly> whole, std::size_t offset, std::size_t size);
 
+  // Remembers the compressed form of the bytes that filled_up() counts in next.
+  void keep(const compression::Piece& piece);
+  // The kept piece that begins at `offset`, or else the bytes from there on, which may be none yet.
+  static compression::Piece piece_at(std::shared_ptr<const Assembly> whole, std::size_t offset);
+  // All pieces of a complete assembly, or none if no compressed one was kept.
+  static compression::Pieces pieces(const std::shared_ptr<const Assembly>& whole);
+
  private:
+  mutable std::mutex mutex_;
+  std::map<std::size_t, compression::Piece> kept_;  // By offset. The mutex guards it.
   std::shared_ptr<std::byte[]> bytes_;
   std::size_t size_;
   std::atomic<std::size_t> filled_{0};
@@ -74,19 +92,24 @@ struct Arrival {
   // From its first chunk's arrival to its last one's; what came of all its sender's streams then.
   Milliseconds took{0};
   std::uint64_t passed_bytes = 0;
+  compression::Pieces pieces =
+      {};  // The data as its sender compressed it, if the reader keeps that.
 };
 
 // Assembles streams of one sender or many; key: (sender, stream). Bounded: a stream above
 // `max_stream_bytes`, or more than `max_bytes` in all, is refused (overloaded). Chunks arrive in
 // order within a stream; a duplicate is ignored, a gap drops the stream (corrupt, said once), and
 // so does a chunk that cannot be decompressed. What is compressed takes no memory beyond that
-// announced.
+// announced, or less than as much again with `keeps_pieces`.
 class StreamReader {
  public:
   enum class Digests { compute, skip };  // With `skip`, Arrival::digest stays empty.
   StreamReader(std::size_t max_stream_bytes, std::size_t max_bytes,
-               Digests digests = Digests::compute)
-      : max_stream_bytes_(max_stream_bytes), max_bytes_(max_bytes), digests_(digests) {}
+               Digests digests = Digests::compute, bool keeps_pieces = false)
+      : max_stream_bytes_(max_stream_bytes),
+        max_bytes_(max_bytes),
+        digests_(digests),
+        keeps_pieces_(keeps_pieces) {}
 
   Result<std::optional<Arrival>> accept(const std::string& sender, const protocol::Chunk& chunk,
                                         Milliseconds now);
@@ -116,7 +139,7 @@ class StreamReader {
     Milliseconds began{0};
     Milliseconds last{0};
     // REQUIRES: it begins within what is there.
-    Status append(const protocol::Chunk& chunk);
+    Status append(const protocol::Chunk& chunk, bool keeps_pieces);
     [[nodiscard]] bool is_of(const protocol::Chunk& chunk) const;
   };
   using Key = std::pair<std::string, std::uint64_t>;
@@ -133,6 +156,7 @@ class StreamReader {
   std::size_t max_stream_bytes_;
   std::size_t max_bytes_;
   Digests digests_;
+  bool keeps_pieces_;
   std::size_t bytes_ = 0;  // announced by the streams under way
 };
 

@@ -31,7 +31,9 @@ std::optional<int> number_of(const PartitionName& task);
 
 // The partitions that a task runs. A fused task is named after several: "ingest+v01+report".
 std::vector<PartitionName> stages_of(const PartitionName& task);
-inline bool is_fused(const PartitionName& task) { return stages_of(task).size() > 1; }
+inline bool is_fused(const PartitionName& task) {
+  return task.text.find('+') < task.text.find('[');
+}
 // The stage that holds the network.
 PartitionName main_stage_of(const PartitionName& task);
 

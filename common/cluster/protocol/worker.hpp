@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/blob.hpp"
 #include "common/base/digest.hpp"
 #include "common/base/ids.hpp"
 #include "common/cluster/protocol/capabilities.hpp"
@@ -173,6 +174,11 @@ struct Assign {
 
 // Consecutive tasks of a job for one worker (FORMAT.md, "Task assignments").
 struct TaskAssignment {
+  struct Enclosed {
+    std::string tensor;
+    Blob data;
+    HYPS_FIELDS(Enclosed, tensor, data)
+  };
   struct Step {
     TaskKey task;
     Epoch epoch = 0;
@@ -183,9 +189,13 @@ struct TaskAssignment {
     std::vector<std::string> shared = {};  // Inputs that the worker has, and that are not sent.
     std::vector<std::string> kept = {};    // Outputs that do not return.
     bool wants_secure_digests = false;     // Each is the first 128 bits of an output's SHA-256.
+    bool is_stored = false;  // The hub stores the outputs, so they should be compressed.
+    // The tiny inputs of a chained step that no earlier step produces. `shared` names them too.
+    std::vector<Enclosed> enclosed = {};
 
     [[nodiscard]] bool is_chained() const { return inputs.empty() && !shared.empty(); }
-    HYPS_FIELDS(Step, task, epoch, inputs, digests_only, shared, kept, wants_secure_digests)
+    HYPS_FIELDS(Step, task, epoch, inputs, digests_only, shared, kept, wants_secure_digests,
+                is_stored, enclosed)
   };
   std::vector<Step> steps;
   HYPS_FIELDS(TaskAssignment, steps)

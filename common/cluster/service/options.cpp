@@ -18,8 +18,8 @@ void declare(runtime::Schema& schema, runtime::LogConfig& config) {
 
 void declare_compression(runtime::Schema& schema, std::string* compression) {
   schema.choice("compression", compression, {"auto", "on", "off"},
-                "Lossless compression of outgoing feature maps. auto compresses when that saves "
-                "time on the link");
+                "Lossless compression of outgoing feature maps. auto compresses those that will be "
+                "stored, and others when that saves time on the link");
 }
 
 void declare_fallbacks(runtime::Schema& schema, runtime::BrokerConfig& broker) {

@@ -19,6 +19,7 @@ std::size_t buffered_size(std::span<const Batch> batches) {
   for (const Batch& batch : batches) {
     bytes += kEntryBytes * (batch.deletes.size() + batch.delete_prefixes.size());
     for (const auto& [key, value] : batch.puts) bytes += kEntryBytes + value.size();
+    for (const auto& [key, pieces] : batch.pieces) bytes += compression::data_bytes(pieces);
   }
   return bytes;
 }

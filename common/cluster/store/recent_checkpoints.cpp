@@ -41,9 +41,12 @@ std::shared_ptr<Store> RecentCheckpoints::current() const {
   return store_;
 }
 
-Status RecentCheckpoints::put(std::uint64_t id, const Blob& value) {
+Status RecentCheckpoints::put(std::uint64_t id, const Blob& value, compression::Pieces pieces) {
   HYPS_CHECK(open());
-  const Status status = current()->write(Batch{{{key_of(id), value}}, {}, {}});
+  Batch batch;
+  batch.puts.emplace_back(key_of(id), value);
+  batch.pieces[key_of(id)] = std::move(pieces);
+  const Status status = current()->write(batch);
   has_changed_ = true;
   return status;
 }

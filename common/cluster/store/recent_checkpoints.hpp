@@ -15,7 +15,7 @@ class RecentCheckpoints {
   // Discards a database that cannot be opened.
   RecentCheckpoints(std::filesystem::path folder, Encryption encryption);
 
-  Status put(std::uint64_t id, const Blob& value);
+  Status put(std::uint64_t id, const Blob& value, compression::Pieces pieces);
   [[nodiscard]] Result<Blob> get(std::uint64_t id) const;
   void erase(std::uint64_t id);
   [[nodiscard]] std::set<std::uint64_t> ids() const;

@@ -368,7 +368,7 @@ class RocksStore final : public Store {
     for (const auto& [key, value] : batch.puts) {
       if (status.ok() && key.starts_with(kPointerPrefix)) status = db.mark(kTiersFamily);
       if (!status.ok()) break;
-      const auto packed = pack_value(key, value);
+      const auto packed = pack_value(key, value, batch.pieces_of(key));
       status = packed ? put_packed(db, key, *packed, changes) : put(db, key, value.text(), changes);
     }
     return status;

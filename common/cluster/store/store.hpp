@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "common/base/blob.hpp"
+#include "common/base/compression/pieces.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 
@@ -24,7 +26,13 @@ struct Batch {
   std::vector<std::string> deletes;
   std::vector<std::string> delete_prefixes;
   bool sync = false;  // on disk when write() returns; else it may be lost in a crash
+  // The compressed forms of some puts, by key. The store then need not compress them.
+  std::map<std::string, compression::Pieces> pieces = {};
 
+  [[nodiscard]] compression::Pieces pieces_of(const std::string& key) const {
+    const auto found = pieces.find(key);
+    return found == pieces.end() ? compression::Pieces() : found->second;
+  }
   [[nodiscard]] bool empty() const {
     return puts.empty() && deletes.empty() && delete_prefixes.empty();
   }

@@ -180,7 +180,8 @@ class TieredStore final : public Store {
   // ---- Writing. These functions require write_mutex_, so they may read index_. ----
 
   // Returns nullopt if the value belongs in the main store, or if its tier cannot take it.
-  std::optional<Pointer> place(std::string_view key, const Blob& value) {
+  std::optional<Pointer> place(std::string_view key, const Blob& value,
+                               compression::Pieces pieces) {
     const std::uint64_t id = ++last_id_;
     if (is_image(key)) {
       if (value.size() < kMinImageFileBytes || !images_->put(id, value)) return std::nullopt;
@@ -188,7 +189,7 @@ class TieredStore final : public Store {
     }
     const bool is_recent = key.starts_with(kCheckpointPrefix) && value.size() > kMinRecentBytes &&
                            max_age_.count() > 0 && backups_ == 0;
-    if (!is_recent || !recent_->put(id, value)) return std::nullopt;
+    if (!is_recent || !recent_->put(id, value, std::move(pieces))) return std::nullopt;
     return Pointer{Tier::recent, id};
   }
 
@@ -208,7 +209,8 @@ class TieredStore final : public Store {
     std::ranges::for_each(batch.deletes, drop);
     for (auto& [key, value] : batch.puts) {
       drop(key);
-      const std::optional<Pointer> pointer = batch.sync ? std::nullopt : place(key, value);
+      const std::optional<Pointer> pointer =
+          batch.sync ? std::nullopt : place(key, value, batch.pieces_of(key));
       if (!pointer) continue;
       write.pointers[key] = write.created.emplace_back(*pointer);
       batch.deletes.push_back(key);  // An earlier large value would otherwise stay on the disk.

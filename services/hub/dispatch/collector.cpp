@@ -279,11 +279,14 @@ void Collector::store_outputs(Task& task, const Attempt& attempt) {
   const auto outputs = std::make_shared<Outputs>();
   std::shared_ptr<nlohmann::json> result;
   for (const protocol::TensorRef& ref : attempt.done->outputs) {
-    auto& data = outputs->emplace_back(ref, std::nullopt).second;
-    if (attempt.kept.contains(ref.tensor)) continue;
-    data = attempt.received.at(ref.tensor).data;
+    if (attempt.kept.contains(ref.tensor)) {
+      outputs->push_back({ref});
+      continue;
+    }
+    const Attempt::Received& received = attempt.received.at(ref.tensor);
+    outputs->push_back({ref, received.data, received.pieces});
     if (ref.tensor != partition::kAnswerTensor) continue;
-    result = std::make_shared<nlohmann::json>(parse_json_or_discard(data->text()));
+    result = std::make_shared<nlohmann::json>(parse_json_or_discard(received.data.text()));
     if (!result->is_object()) {
       return lifecycle_.fail(
           task.job(),

@@ -16,7 +16,7 @@ bool may_have_more(const PlanState& plan, const partition::Partition& partition)
 }
 
 bool waits(const State& s, const Task& task) {
-  if (!may_have_more(task.plan(), task.partition()) ||
+  if (!may_have_more(task.plan(), task.partition()) || stage_to_follow(task) != nullptr ||
       task.job().pinned(task.key().partition) != nullptr)
     return false;
   if (task.is_waiting()) return task.is_due(s.now.steady) && task.is_ready();

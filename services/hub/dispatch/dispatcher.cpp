@@ -238,7 +238,20 @@ void Dispatcher::dispatch_if_due(Task& task) {
     const Reuse reuse = choose_reuse(s_, task, workers_.at(route->worker));
     if (reuse == Reuse::wait) return;
     task.set_reuse(reuse == Reuse::yes);
+    dispatch_ingest_before(task, workers_.at(route->worker));
     dispatch(task, *route);
+  }
+}
+
+// As a small task, ingest does not take the credit that the stage needs.
+void Dispatcher::dispatch_ingest_before(Task& stage, const Worker& worker) {
+  Task& ingest = stage.job().task(0);
+  if (stage_to_follow(ingest) != &stage || !ingest.is_ready() || !ingest.is_due(s_.now.steady) ||
+      max_small_tasks(s_, ingest, worker) == 0)
+    return;
+  for (const Candidate& c : rank(s_, ingest)) {
+    if (c.route->worker == worker.info.id && c.has_credit && c.health == Candidate::Health::good)
+      return dispatch(ingest, *c.route);
   }
 }
 
@@ -268,7 +281,7 @@ void Dispatcher::steal_if_faster(Task& task, const Attempt& attempt) {
   // A fused frame waits only to cover its round trip. A worker that is idle meanwhile has been left
   // out on purpose.
   if (is_fused_frame(task.job())) return;
-  if (task.job().has_resident(task.partition().inputs)) return;
+  if (task.job().has_resident(task.partition().inputs) || stage_to_follow(task) != nullptr) return;
   const Worker& holder = workers_.at(attempt.worker);
   if (!attempt.received.empty()) return;
   const Accelerator* accelerator = lookup(s_.accelerators, attempt.worker);

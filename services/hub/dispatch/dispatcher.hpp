@@ -30,6 +30,7 @@ class Dispatcher : Rules {
   void send_permits(const PlanState& plan, OfferQueue& offers, Occupancy& running);
   void dispatch_ready_tasks(Job& job);
   void dispatch_if_due(Task& task);
+  void dispatch_ingest_before(Task& stage, const Worker& worker);
   void dispatch(Task& task, const protocol::Route& route, const WorkerId& taken_from = {});
   void steal_if_faster(Task& task, const Attempt& attempt);
   void speculate_if_late(Task& task, const Attempt& attempt);

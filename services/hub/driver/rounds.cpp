@@ -308,20 +308,23 @@ struct Act {
                                   hub.ports_.now().steady});
       return send_small(e);
     }
+    auto writer = std::make_shared<bus::StreamWriter>(hub.next_stream_++, e.task, e.epoch,
+                                                      e.tensor.tensor, e.tensor.bytes);
+    for (compression::Piece& piece : hub.pieces_.take(feature_map_key(e.task.job, e.tensor.tensor)))
+      writer->add(std::move(piece));
     // Read when its turn has come: what waits for the line is not in memory.
-    auto writer = std::make_shared<std::optional<bus::StreamWriter>>();
     auto source = [e, writer, store = hub.ports_.store, mailbox = hub.mailbox_,
-                   encode = encoder(e.to, e.task, e.tensor.tensor),
-                   stream = hub.next_stream_++](std::size_t bytes) -> std::optional<Blob> {
-      if (!*writer) {
+                   encode = encoder(e.to, e.task, e.tensor.tensor)](
+                      std::size_t bytes) -> std::optional<Blob> {
+      if (writer->needs_piece()) {
         auto data = read_input(*store, e);
         if (!data.ok()) {
           mailbox->put(not_sent(e, data.error()));
           return std::nullopt;
         }
-        writer->emplace(stream, e.task, e.epoch, e.tensor.tensor, std::move(data).value());
+        writer->add({std::move(data).value()});
       }
-      auto chunk = (*writer)->next(bytes);
+      auto chunk = writer->next(bytes);
       if (!chunk) return std::nullopt;
       return encode(std::move(*chunk));
     };
@@ -416,6 +419,7 @@ struct Act {
   }
 
   void operator()(Persist& e) const {
+    hub.pieces_.note(e.batch);
     hub.write_bytes_ += e.batch.value_bytes();
     hub.writes_.push_back(std::move(e));
     if (hub.write_bytes_ > kMostWriteBytes) hub.write_all();

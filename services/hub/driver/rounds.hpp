@@ -23,6 +23,7 @@
 #include "services/hub/driver/lag_probe.hpp"
 #include "services/hub/driver/mailbox.hpp"
 #include "services/hub/driver/outgoing.hpp"
+#include "services/hub/driver/piece_cache.hpp"
 #include "services/hub/driver/pulses.hpp"
 #include "services/hub/driver/relay_streams.hpp"
 #include "services/hub/storage/restore.hpp"
@@ -108,6 +109,7 @@ class Rounds {
   Aliases aliases_;
   Outgoing outgoing_;
   RelayStreams relays_;
+  PieceCache pieces_;
   Pulses pulses_;
   LagProbe lag_probe_;
   // Whether the values of a task that voters are sent are wanted no more.

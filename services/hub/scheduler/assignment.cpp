@@ -53,11 +53,17 @@ void add_followers(const State& s, const Task& first, const Worker& worker,
   std::set<std::string> produced;
   const auto is_produced = [&](const cnn::Value& value) { return produced.contains(value.name); };
   for (const auto& output : first.partition().outputs) produced.insert(output.name);
+  bool are_small = std::ranges::all_of(first.partition().outputs, is_small);
+  // After a large output, the step would need its own assignment anyway.
+  const auto is_available = [&](const cnn::Value& value) {
+    return is_produced(value) || (are_small && find_enclosable(first.job(), value) != nullptr);
+  };
   for (const Task& next : first.job().tasks().subspan(first.index() + 1)) {
     const partition::Partition& partition = next.partition();
     const protocol::Route* route = next.route_to(worker.info.id);
     if (route == nullptr || !next.is_waiting() || next.is_replicated() || partition.overlaps ||
-        !std::ranges::all_of(partition.inputs, is_produced) ||
+        std::ranges::none_of(partition.inputs, is_produced) ||
+        !std::ranges::all_of(partition.inputs, is_available) ||
         objection_to_partition(s, next.plan(), partition, route->worker, As::alone) !=
             Objection::none ||
         is_avoided(next, worker) || !is_best_to_continue(s, next, worker)) {
@@ -65,6 +71,7 @@ void add_followers(const State& s, const Task& first, const Worker& worker,
     }
     assignment.push_back({next.index(), route->epoch});
     for (const auto& output : partition.outputs) produced.insert(output.name);
+    are_small = are_small && std::ranges::all_of(partition.outputs, is_small);
   }
 }
 
@@ -111,6 +118,19 @@ bool can_fuse(const State& s, const PlanState& plan, bool may_use_accelerators) 
     ++(is_capable ? capable : others);
   }
   return capable > others;
+}
+
+const Blob* find_enclosable(const Job& job, const cnn::Value& input) {
+  const Tensor* tensor =
+      input.name == partition::kPictureTensor ? lookup(job.tensors(), input.name) : nullptr;
+  return tensor == nullptr || tensor->data.empty() ? nullptr : &tensor->data;
+}
+
+const Task* stage_to_follow(const Task& task) {
+  const planning::Policy& policy = task.plan().policy;
+  const bool follows =
+      task.index() == 0 && policy.is_pipeline && policy.network_decodes && task.routes().size() > 1;
+  return follows ? &task.job().task(1) : nullptr;
 }
 
 std::vector<AssignedTask> plan_assignment(const State& s, const Task& first,

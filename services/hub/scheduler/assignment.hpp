@@ -18,6 +18,13 @@ inline bool should_fuse(const State& s, const PlanState& plan, const Job& job) {
   return !job.summary().keeps_outputs && can_fuse(s, plan, job.may_use_accelerators());
 }
 
+// The data of a stored input that can travel within a chained step, or null.
+const Blob* find_enclosable(const Job& job, const cnn::Value& input);
+
+// In a pipeline, an ingest that only reads the header goes with the first stage, so that the image
+// is sent once. Returns that stage, or null for any other task.
+const Task* stage_to_follow(const Task& task);
+
 struct AssignedTask {
   std::size_t index = 0;
   Epoch epoch = 0;

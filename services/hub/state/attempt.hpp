@@ -49,6 +49,7 @@ struct Attempt {
   struct Received {
     Blob data;
     Digest digest;
+    compression::Pieces pieces = {};
   };
   WorkerId worker;
   Epoch epoch = 0;
@@ -91,7 +92,7 @@ struct Attempt {
     return is_first;
   }
   void receive(const bus::Arrival& output) {
-    received.insert_or_assign(output.tensor, Received{output.data, output.digest});
+    received.insert_or_assign(output.tensor, Received{output.data, output.digest, output.pieces});
   }
   void withdraw(std::string why) { failure = std::move(why); }
   // These two return false if they were called before.

@@ -149,6 +149,9 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
     plan.partitions.push_back(partition::fuse(plan));
   }
   state.order = partition::dispatch_order(plan);
+  // Ingest waits until the first stage has a worker.
+  if (state.policy.is_pipeline && state.policy.network_decodes)
+    std::swap(state.order[0], state.order[1]);
   if (state.policy.shape == Shape::split) {
     state.order.push_back(state.fused.emplace(plan.partitions.size()));
     plan.partitions.push_back(whole_image_task(plan));

@@ -20,7 +20,7 @@ struct Tensor {
   };
   protocol::TensorRef ref;
   Location location = Location::store;
-  Blob data = {};                    // If it is in memory.
+  Blob data = {};                    // If it is in memory, or is @picture.
   std::optional<Maker> holder = {};  // The process that produced it and keeps it for a while.
   WorkerId maker = {};               // The worker that produced it, even if it does not keep it.
   // The workers that have received it, each with the task for which it holds it.

@@ -199,13 +199,14 @@ Task* JobStore::find_storing(const protocol::TaskKey& key, const Outputs& output
   Task* task = jobs_.find_task(key);
   if (task == nullptr || !task->is(Task::State::storing)) return nullptr;
   const auto& announced = task->attempts().front().done->outputs;
-  return std::ranges::equal(outputs, announced, {}, &Outputs::value_type::first) ? task : nullptr;
+  return std::ranges::equal(outputs, announced, {}, &TaskOutput::ref) ? task : nullptr;
 }
 
 void JobStore::add_to_table(const Task& task, const Outputs& outputs) {
   const Worker* worker = s_.workers.find(task.maker()->worker);
-  for (const auto& [ref, data] : outputs) {
+  for (const auto& [ref, data, pieces] : outputs) {
     Tensor tensor{.ref = ref, .maker = task.maker()->worker};
+    if (ref.tensor == partition::kPictureTensor) tensor.data = data.value_or(Blob());
     if (!task.job().is_durable()) {
       tensor.location = data ? Tensor::Location::memory : Tensor::Location::worker;
       tensor.data = data.value_or(Blob());
@@ -229,7 +230,10 @@ void JobStore::write_outputs(const Task& task, const std::shared_ptr<const Outpu
     const Task* storing = find_storing(key, *outputs);
     if (storing == nullptr) return std::nullopt;
     store::Batch batch;
-    for (const auto& [ref, data] : *outputs) put_checkpoint(key.job, ref, data.value(), batch);
+    for (const auto& [ref, data, pieces] : *outputs) {
+      put_checkpoint(key.job, ref, data.value(), batch);
+      if (!pieces.empty()) batch.pieces[feature_map_key(key.job, ref.tensor)] = pieces;
+    }
     if (s_.ballots.is_undecided(key)) {
       batch.puts.emplace_back(unconfirmed_key(key.job, key.partition), Blob{});
     }

@@ -17,8 +17,13 @@ const CheckpointNote* find_checkpoint(const JobRecord& job, const std::string& n
 void read_checkpoint(Io& io, const JobRecord& job, const std::string& name,
                      const std::function<void(const Result<cnn::Tensor>&)>& then);
 
-// The outputs of an attempt. A resident one has no data.
-using Outputs = std::vector<std::pair<protocol::TensorRef, std::optional<Blob>>>;
+// An output of an attempt.
+struct TaskOutput {
+  protocol::TensorRef ref;
+  std::optional<Blob> data = {};  // A resident one has none.
+  compression::Pieces pieces = {};
+};
+using Outputs = std::vector<TaskOutput>;
 
 class JobStore : Rules {
  public:

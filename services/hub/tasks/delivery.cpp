@@ -82,7 +82,11 @@ void Delivery::assign(Task& task, Attempt& attempt, const protocol::Route& route
       continue;
     }
     Step step{next.key(), assigned.epoch, {}, assigned.digests_only};
-    for (const auto& input : next.partition().inputs) step.shared.push_back(input.name);
+    for (const auto& input : next.partition().inputs) {
+      step.shared.push_back(input.name);
+      if (const Blob* data = find_enclosable(task.job(), input))
+        step.enclosed.push_back({input.name, *data});
+    }
     step.kept.assign(assigned.kept.begin(), assigned.kept.end());
     followers.push_back(std::move(step));
     next.become_chained(
@@ -96,6 +100,7 @@ void Delivery::send(const Task& task, Attempt& attempt, Inputs inputs, bool dige
   Step step{task.key(), attempt.epoch, task.inputs(), digests_only};
   step.kept.assign(attempt.kept.begin(), attempt.kept.end());
   step.wants_secure_digests = digests_only && attempt.gives_secure_digests;
+  step.is_stored = task.job().is_durable();
   const auto relayed =
       inputs == Inputs::missing ? take_relays(task, attempt) : std::set<std::string>();
   if (inputs != Inputs::none) attempt.shares = false;

@@ -28,7 +28,7 @@ class CompressorTest : public testing::Test {
   std::uint64_t send(Compressor& compressor, const Blob& data, double further = 0) {
     sent.reset();
     const auto encode =
-        compressor.encoder({task, "t", "w1", further}, [this](Sent end) { sent = end; });
+        compressor.encoder({task, "t", "w1", further, is_stored}, [this](Sent end) { sent = end; });
     StreamWriter writer(++stream, task, 1, "t", data);
     StreamReader reader(data.size(), data.size());
     std::uint64_t wire = 0;
@@ -61,15 +61,16 @@ class CompressorTest : public testing::Test {
   std::uint64_t stream = 0;
   std::optional<Sent> sent;
   double link = 0;
+  bool is_stored = false;
   std::function<double()> rate = [this] { return link; };
 };
 
-TEST_F(CompressorTest, LeavesAJpegFileAlone) {
-  Compressor on("on", rate);
-  const Blob jpeg = Blob::of("\xff\xd8\xff\xe0" + std::string(large.text()));
-  EXPECT_EQ(send(on, jpeg), jpeg.size());
-  EXPECT_EQ(sent.value_or(Sent()).wire_bytes, jpeg.size());
-  EXPECT_LT(send(on, large), large.size() / 2);
+TEST_F(CompressorTest, CompressesWhatIsStoredOnAnyLink) {
+  Compressor compressor("auto", rate);
+  link = kFast;
+  EXPECT_EQ(send(compressor, large), large.size());
+  is_stored = true;
+  EXPECT_LT(send(compressor, large), large.size() / 2);
 }
 
 TEST_F(CompressorTest, CompressesAlwaysOrNeverWhenToldSo) {

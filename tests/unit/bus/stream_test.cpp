@@ -83,6 +83,27 @@ TEST(Streams, compressed_chunks_arrive_as_they_were_among_others) {
   }
 }
 
+TEST(Streams, KeptPiecesAreSentOnAsTheyCameWhereTheyFit) {
+  const std::string data = numbers(10'000, 1) + "x";
+  std::vector<Chunk> chunks = compressed_chunks_of(data, 9000);
+  chunks[1] = chunks_of(data, 9000)[1];
+  StreamReader plain(kMax, kMax);
+  EXPECT_TRUE(feed(plain, chunks).at(0).pieces.empty());
+  StreamReader keeping(kMax, kMax, StreamReader::Digests::compute, /*keeps_pieces=*/true);
+  EXPECT_TRUE(feed(keeping, chunks_of(data, 9000, 2)).at(0).pieces.empty());
+  const compression::Pieces pieces = feed(keeping, chunks).at(0).pieces;
+  EXPECT_EQ(compression::expand(pieces).value().text(), data);
+  for (const std::size_t limit : {1000U, 9000U}) {
+    StreamWriter writer(limit, sample_task(), 3, "x", data.size());
+    for (const compression::Piece& piece : pieces) writer.add(piece);
+    std::vector<Chunk> sent;
+    while (auto chunk = writer.next(limit)) sent.push_back(std::move(*chunk));
+    for (const Chunk& chunk : sent) EXPECT_LE(chunk.data.size(), limit);
+    EXPECT_EQ(sent.at(2).data == chunks[2].data, limit == 9000);
+    EXPECT_EQ(feed(plain, sent).at(0).data.text(), data);
+  }
+}
+
 TEST(Streams, a_reader_can_skip_the_digest) {
   const std::string data = pattern(1000, 1);
   StreamReader reader(kMax, kMax, StreamReader::Digests::skip);

@@ -60,6 +60,13 @@ TEST_F(ChoiceTest, DoesNotPayForWhatBecomesNoSmaller) {
   EXPECT_FALSE(choice.pays());
 }
 
+TEST_F(ChoiceTest, PaysForWhatIsStoredIfItSavesATenth) {
+  choice = Choice(/*is_stored=*/true);
+  EXPECT_EQ(tries_in(100, kFast, 0.85), 100);
+  EXPECT_LT(tries_in(100, kFast, 0.95), 10);
+  EXPECT_FALSE(choice.pays());
+}
+
 TEST_F(ChoiceTest, FollowsTheFeatureMapsAndTheLink) {
   tries_in(10, kSlow, 1.0);
   ASSERT_FALSE(choice.pays());

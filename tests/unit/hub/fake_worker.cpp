@@ -204,6 +204,11 @@ std::vector<Event> FakeWorker::go_on(const JobId& job) {
     if (key.job != job) continue;
     for (const auto& output : held.outputs) made.emplace(output.first.tensor, output);
   }
+  for (const Step& next : next_) {
+    if (next.task.job != job) continue;
+    for (const auto& [name, data] : next.enclosed)
+      made[name] = {{name, data.size(), digest_of(data.bytes())}, data};
+  }
   const auto is_ready = [&](const auto& next) {
     return next.task.job == job && std::all_of(next.shared.begin(), next.shared.end(),
                                                [&](auto& input) { return made.contains(input); });

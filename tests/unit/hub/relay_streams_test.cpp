@@ -52,6 +52,22 @@ TEST_F(HubRelayStreams, GivesWhatIsThereAndWaitsForTheRest) {
   EXPECT_TRUE(ended[0].whole);
 }
 
+TEST_F(HubRelayStreams, ForwardsACompressedChunkAsItCame) {
+  const Blob zeros = Blob::of(std::string(20'000, '\0'));
+  bus::StreamWriter writer(1, relay.task, 3, "t", zeros);
+  bus::StreamReader reader(20'000, 20'000, bus::StreamReader::Digests::skip, /*keeps_pieces=*/true);
+  const protocol::Chunk first = bus::compressed(writer.next(8000).value());
+  ASSERT_TRUE(reader.accept("w1", first, {}).ok());
+  source = relays.add(relay, reader.find("w1", 1), 99, encode, [](RelayEnded) {});
+  ASSERT_TRUE(reader.accept("w1", writer.next(4000).value(), {}).ok());
+  const protocol::Chunk forwarded = chunk_of(source(5000));
+  EXPECT_EQ(forwarded.raw_bytes, 8000U);
+  EXPECT_EQ(forwarded.data, first.data);
+  const protocol::Chunk second = chunk_of(source(5000));
+  EXPECT_EQ(second.offset, 8000U);
+  EXPECT_EQ(second.data, zeros.slice(0, 4000));
+}
+
 TEST_F(HubRelayStreams, EndsWhenNothingMoreWillCome) {
   append("abcdef");
   (void)source(4);

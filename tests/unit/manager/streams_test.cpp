@@ -49,6 +49,24 @@ TEST_F(Streams, CopiesMakeRoomForAnotherModel) {
   EXPECT_EQ(routes(), 6U);
 }
 
+TEST_F(Streams, EachWorkerOfAPipelinesStageGetsTheTinyStepsNextToIt) {
+  partition::Plan plan = chain("m", 3, 60);
+  plan.objective = partition::Objective::throughput;
+  auto& parts = plan.partitions;
+  parts[1].inputs = parts[0].inputs;
+  parts[0].outputs = {{partition::kPictureTensor, cnn::DType::f32, {8}}};
+  parts[2].safe_zone = true;
+  parts[3].cost = {1, 4, 1};
+  begin(plan);
+  report(true);
+  std::map<std::string, std::vector<WorkerId>> workers;
+  for (const Route& route : world.model_named("m").routes)
+    workers[route.partition.text].push_back(route.worker);
+  EXPECT_EQ(workers["v1"].size() + workers["v2"].size(), 3U);
+  for (const auto& [step, stage] : {std::pair{"ingest", "v1"}, {"v3", "v2"}, {"report", "v3"}})
+    EXPECT_THAT(workers[step], ::testing::IsSupersetOf(workers[stage])) << step;
+}
+
 TEST_F(Streams, ACutNetworkIsPlannedOnceForThroughput) {
   begin(chain("m", 2, 60));
   const auto orders = report(true);

@@ -58,8 +58,8 @@ inline std::vector<Message> samples() {
              {{PlanId("p"), PartitionName("v02"), "v", 99, sample_files(), 5, {3, 4}}, {}},
              1,
              {{3, 4}}},
-      TaskAssignment{
-          {{task, 7, {{"x", 16, {5, 6}}}, false, {"x"}, {"t"}, true}, {task, 8, {}, true, {"t"}}}},
+      TaskAssignment{{{task, 7, {{"x", 16, {5, 6}}}, false, {"x"}, {"t"}, true, true},
+                      {task, 8, {}, true, {"t", "p"}, {}, false, false, {{"p", data}}}}},
       Forget{task},
       Chunk{11, task, 6, "x", 2, 6, data, 3},
       PartPut{{7, 8}, 1 << 20, kPartBytes, data},

@@ -37,6 +37,24 @@ TEST_F(WorkerGoingOn, AnAssignmentReturnsOnlyTheOutputsThatItDoesNotKeep) {
   EXPECT_EQ(sent[0].tensor, "z");
 }
 
+TEST_F(WorkerGoingOn, AChainedStepReadsItsEnclosedInputAndOvertakesOtherJobs) {
+  world.receive(protocol::TaskAssignment{
+      {{.task = task_key("v1"), .epoch = 1, .inputs = {ref("a", "input")}, .is_stored = true},
+       {.task = task_key("v2"),
+        .epoch = 1,
+        .shared = {"y", "p"},
+        .enclosed = {{"p", blob("tiny")}}}}});
+  const auto first = effects_of<Compute>(world.tensor("v1", "a", "input"));
+  world.run("v1", {ref("a", "other")}, 1, "j2");
+  world.tensor("v1", "a", "other", 1, "j2");
+  const auto next = effects_of<Compute>(world.computed(first.at(0)));
+  EXPECT_EQ(next.at(0).items.at(0).inputs.at(1).data.text(), "tiny");
+  const Effects effects = world.computed(next[0], "end");
+  EXPECT_EQ(published<TaskDone>(effects).at(1).made_of,
+            protocol::digest_of_inputs({ref("y", "result"), ref("p", "tiny")}));
+  EXPECT_TRUE(effects_of<SendTensor>(effects).at(0).is_stored);
+}
+
 TEST_F(WorkerGoingOn, SmallResultsLeaveTogether) {
   Effects effects = world.computed(begin());
   EXPECT_TRUE(published<TaskDone>(effects).empty());
