@@ -24,8 +24,9 @@ class Window {
   // A chunk was acknowledged that long after it was sent.
   void acknowledged(std::size_t bytes, Milliseconds latency) {
     outstanding_ -= std::min(bytes, outstanding_);
-    // A short last chunk says nothing about the link.
-    if (latency < kFast && bytes >= chunk_) chunk_ = std::min(chunk_ * 2, kMaxChunk);
+    // A compressed or last chunk is shorter, and so must be faster in proportion.
+    const auto share = static_cast<double>(std::min(bytes, chunk_)) / static_cast<double>(chunk_);
+    if (latency + Milliseconds(1) <= share * kFast) chunk_ = std::min(chunk_ * 2, kMaxChunk);
     if (latency > kSlow) chunk_ = std::max(chunk_ / 2, kMinChunk);
   }
   void reset() { *this = Window(); }

@@ -50,6 +50,14 @@ TEST(Window, is_not_changed_by_times_between_nor_by_a_short_last_chunk) {
   EXPECT_EQ(window.chunk_bytes(), Window::kMinChunk);
 }
 
+TEST(Window, GrowsWithCompressedChunksThatAreFastForTheirSize) {
+  Window window;
+  window.acknowledged(Window::kMinChunk / 3, Milliseconds(10));
+  EXPECT_EQ(window.chunk_bytes(), Window::kMinChunk);
+  for (int i = 0; i < 3; ++i) window.acknowledged(window.chunk_bytes() / 3, Milliseconds(4));
+  EXPECT_EQ(window.chunk_bytes(), Window::kMaxChunk);
+}
+
 TEST(Window, that_shrank_waits_until_less_is_under_way) {
   Window window;
   while (window.chunk_bytes() < Window::kMaxChunk) {
