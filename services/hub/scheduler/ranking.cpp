@@ -201,7 +201,8 @@ std::vector<Candidate> rank(const State& s, const Task& task) {
 
 const protocol::Route* choose_route(const State& s, const Task& task) {
   const Task* stage = stage_to_follow(task);
-  if (stage != nullptr && stage->is_waiting()) return nullptr;
+  // If it is a poison task, that stage's workers wait for it instead.
+  if (stage != nullptr && stage->is_waiting() && !s.suspects.contains(task.key())) return nullptr;
   std::vector<Candidate> candidates = rank(s, task);
   if (candidates.empty()) return nullptr;
   if (!candidates.front().has_credit) {

@@ -98,6 +98,14 @@ TEST_F(TinySteps, IngestGoesElsewhereIfTheFirstStagesWorkerLacksIt) {
   EXPECT_EQ(w_.times_sent(partition::kImageTensor), 2U);
 }
 
+TEST_F(TinySteps, AnIngestThatMayHaveCrashedItsWorkerDoesNotWaitForTheFirstStage) {
+  w_.infer("job");
+  w_.kill_worker("w1");
+  w_.run_dry();
+  w_.start_worker("w1");
+  expect_right_result();
+}
+
 TEST_F(TinySteps, ReportGetsItsOwnAssignmentAfterARestart) {
   w_.infer("job");
   while (w_.events("job", "stored").size() < 2 && w_.deliver_next()) {
