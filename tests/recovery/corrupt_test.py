@@ -1,4 +1,5 @@
 """No single worker changes a voted result, whichever kind of step it computes wrongly."""
+import collections
 import itertools
 import json
 import os
@@ -50,13 +51,15 @@ class Corruption(unittest.TestCase):
 
     def test_each_kind_of_step_is_outvoted(self):
         replicas = itertools.cycle("32")
+        faults = collections.Counter()  # Each doubles the agreements that end a quarantine.
         for model, (options, image, steps) in MODELS.items():
             for count in "32" if IS_LONG else next(replicas):
                 self.site.hyps("deploy", *options, "--name", model, "--replicas", count)
                 self.assertNotIn("no vote", self.site.hyps("get", "status"))
-                for turn, step in enumerate(steps):
-                    holders = self.holders(model, step)
-                    for worker in WORKERS if IS_LONG else [holders[turn % len(holders)]]:
+                for step in steps:
+                    holder = min(self.holders(model, step), key=faults.__getitem__)
+                    faults[holder] += 1
+                    for worker in WORKERS if IS_LONG else [holder]:
                         self.check_outvoted(worker, step, model, image)
 
     def holders(self, model, step):
