@@ -120,7 +120,7 @@ Result<Lanes::Next> Lanes::add_chunk(Bulk bulk, Blob frame, Milliseconds now) {
   }
   Next next{next_serial_++, {.topic = bulk.topic, .payload = std::move(frame)}};
   window_.sent(bytes);
-  in_flight_[next.serial] = {std::nullopt, bulk.topic, bytes, now};
+  in_flight_[next.serial] = {std::nullopt, bulk.topic, bytes, now, bulk.bytes};
   sources_.emplace_back(std::move(bulk.topic), std::move(bulk.source));
   return next;
 }
@@ -138,7 +138,7 @@ std::optional<Lanes::Ended> Lanes::ended(std::uint64_t serial, Milliseconds now)
   Sending sending = std::move(found->second);
   in_flight_.erase(found);
   if (!sending.control) {
-    window_.acknowledged(sending.bytes, now - sending.since);
+    window_.acknowledged(sending.bytes, now - sending.since, sending.cut_for);
     return Ended{std::move(sending.topic), sending.bytes, nullptr};
   }
   --control_in_flight_;

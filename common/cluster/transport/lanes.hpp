@@ -97,6 +97,7 @@ class Lanes {
     std::string topic;
     std::size_t bytes = 0;
     Milliseconds since{0};
+    std::size_t cut_for = 0;  // The size that the source of a chunk was asked for.
   };
   [[nodiscard]] static bool fits(const Message& message, const Room& room);
   [[nodiscard]] bool is_full() const { return in_flight_.size() >= max_in_flight_; }

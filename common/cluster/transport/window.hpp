@@ -21,12 +21,14 @@ class Window {
   [[nodiscard]] bool has_room() const { return outstanding_ + chunk_ / 2 < kChunks * chunk_; }
 
   void sent(std::size_t bytes) { outstanding_ += bytes; }
-  // A chunk was acknowledged that long after it was sent.
-  void acknowledged(std::size_t bytes, Milliseconds latency) {
+  // A chunk was acknowledged that long after it was sent. One that was cut for a smaller size than
+  // the present one does not count as fast, so that every size is tried.
+  void acknowledged(std::size_t bytes, Milliseconds latency, std::size_t cut_for = kMaxChunk) {
     outstanding_ -= std::min(bytes, outstanding_);
     // A compressed or last chunk is shorter, and so must be faster in proportion.
     const auto share = static_cast<double>(std::min(bytes, chunk_)) / static_cast<double>(chunk_);
-    if (latency + Milliseconds(1) <= share * kFast) chunk_ = std::min(chunk_ * 2, kMaxChunk);
+    if (cut_for >= chunk_ && latency + Milliseconds(1) <= share * kFast)
+      chunk_ = std::min(chunk_ * 2, kMaxChunk);
     if (latency > kSlow) chunk_ = std::max(chunk_ / 2, kMinChunk);
   }
   void reset() { *this = Window(); }

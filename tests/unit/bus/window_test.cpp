@@ -58,6 +58,13 @@ TEST(Window, GrowsWithCompressedChunksThatAreFastForTheirSize) {
   EXPECT_EQ(window.chunk_bytes(), Window::kMaxChunk);
 }
 
+TEST(Window, SkipsNoSize) {
+  Window window;
+  for (int i = 0; i < 8; ++i)
+    window.acknowledged(Window::kMinChunk, Milliseconds(0), Window::kMinChunk);
+  EXPECT_EQ(window.chunk_bytes(), 2 * Window::kMinChunk);
+}
+
 TEST(Window, that_shrank_waits_until_less_is_under_way) {
   Window window;
   while (window.chunk_bytes() < Window::kMaxChunk) {
