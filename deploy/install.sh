@@ -48,7 +48,7 @@ run=(
   mosquitto mosquitto-clients curl ca-certificates
   libpaho-mqttpp3-1 libpaho-mqtt1.3 libmosquitto1
   libpthreadpool0 libjpeg62-turbo libwebp7 libheif1 libtiff6 libgif7 libxxhash0 libzstd1
-  libprometheus-cpp-core1.0 libzmq5
+  libprometheus-cpp-core1.0 libzmq5 sentencepiece
   "${versioned[@]}"
 )
 build=(

@@ -46,7 +46,7 @@ set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/depends.cmake)
 set(CPACK_HYPS_SYSROOT ${CMAKE_SYSROOT})
 list(TRANSFORM programs PREPEND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/ OUTPUT_VARIABLE CPACK_HYPS_PROGRAMS)
 # The programs load libcurl only when they need it, so depends.cmake does not find it. Debian 13's libcurl4t64 provides this name.
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "mosquitto, passwd, util-linux, iproute2, procps, libcurl4 (>= 7.88)")
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "mosquitto, passwd, util-linux, iproute2, procps, sentencepiece, libcurl4 (>= 7.88)")
 # For `hyps deploy NAME`; and for pictures of iPhones, whose decoder Debian 13 has by itself.
 # libnss-mdns lets workers join HOST.local. The manual's examples use mosquitto-clients.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "curl, ca-certificates, libheif-plugin-libde265, libnss-mdns, mosquitto-clients")

@@ -97,13 +97,13 @@ static int run_command_in(int argc, char** argv) {
       "To use a certificate, pass --broker mqtts://HOST:8883 and set\n"
       "HYPS_BROKER_CERTIFICATE.");
   for (auto* add :
-       {add_up,         add_models,     add_deploy,    add_infer,  add_status, add_watch,
-        add_help,       add_get,        add_describe,  add_logs,   add_camera, add_accelerator,
-        add_rollback,   add_remove,     add_setup,     add_init,   add_join,   add_leave,
-        add_token,      add_access,     add_certs,     add_login,  add_key,    add_replay,
-        add_cancel,     add_alerts,     add_drain,     add_backup, add_chaos,  add_run,
-        add_inspect,    add_plan,       add_partition, add_verify, add_bench,  add_profile,
-        add_make_model, add_completion, add_manual}) {
+       {add_up,          add_models,     add_deploy,     add_infer,     add_search, add_status,
+        add_watch,       add_help,       add_get,        add_describe,  add_logs,   add_camera,
+        add_accelerator, add_rollback,   add_remove,     add_setup,     add_init,   add_join,
+        add_leave,       add_token,      add_access,     add_certs,     add_login,  add_key,
+        add_replay,      add_cancel,     add_alerts,     add_drain,     add_backup, add_chaos,
+        add_run,         add_inspect,    add_plan,       add_partition, add_verify, add_bench,
+        add_profile,     add_make_model, add_completion, add_manual}) {
     add(cli);
   }
   arrange_help(cli.arguments);

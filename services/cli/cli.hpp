@@ -56,6 +56,7 @@ void add_rollback(Cli& cli);
 void add_alerts(Cli& cli);
 void add_remove(Cli& cli);
 void add_infer(Cli& cli);
+void add_search(Cli& cli);
 void add_status(Cli& cli);
 void add_get(Cli& cli);
 void add_describe(Cli& cli);

@@ -3,7 +3,8 @@
 namespace hyps::cli {
 
 void arrange_help(const Arguments& hyps) {
-  hyps.group("Get started", {"up", "models", "deploy", "infer", "status", "watch", "help"});
+  hyps.group("Get started",
+             {"up", "models", "deploy", "infer", "search", "status", "watch", "help"});
   hyps.group("Inspect a cluster", {"get", "describe", "logs"});
   hyps.group("Manage models and cameras",
              {"camera", "accelerator", "rollback", "remove", "export", "apply"});
@@ -27,13 +28,14 @@ void arrange_help(const Arguments& hyps) {
   for (const char* path : {"camera add", "camera set"})
     hyps.list_first(path, {"--model", "--fps", "--only", "--webhook", "--zone", "--line"});
 
-  hyps.name_values("FILE", {"--labels", "--preprocess", "--save", "--coco", "--svg", "--chart",
-                            "--trace", "--expected", "--known", "--broker-settings", "--cafile"});
+  hyps.name_values("FILE",
+                   {"--labels", "--preprocess", "--save", "--coco", "--svg", "--chart", "--trace",
+                    "--expected", "--known", "--broker-settings", "--cafile", "--like", "--page"});
   hyps.name_values("FOLDER", {"--dir", "--folder", "--draw", "--identity", "--gateway-identity"});
   hyps.name_values("PATH", {"--output", "--calibrate"});
   hyps.name_values("NAME", {"--name", "--model", "--camera", "--worker", "--source", "--project",
                             "--of", "--on", "--as", "--host", "--display-name", "--recheck"});
-  hyps.name_values("LABELS", {"--only", "--label", "--webhook-labels"});
+  hyps.name_values("LABELS", {"--only", "--label", "--webhook-labels", "--classes"});
   hyps.name_values("ADDRESS", {"--parent", "--webhook"});
   hyps.name_values("PATTERN", {"--include", "--exclude"});
   hyps.name_values("TIME", {"--since", "--until"});
@@ -45,6 +47,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("up", "hyps up --workers 3");
   hyps.example("deploy", "hyps deploy yolox-nano --keep newest");
   hyps.example("infer", "hyps infer photo.jpg --draw out");
+  hyps.example("search", "hyps search index.jsonl 'a dog on a beach'");
   hyps.example("get", "hyps get workers");
   hyps.example("describe", "hyps describe worker w1");
   hyps.example("watch", "hyps watch");

@@ -1,4 +1,5 @@
 """Small models whose weights and input follow from their names, and photos of noise."""
+import base64
 import json
 import struct
 import zlib
@@ -53,6 +54,8 @@ def safetensors(tensors, dtype="F32"):
 
 def files_of(case, dtype="F32", shards=1, **config):
     files = {"config.json": json.dumps(case["config"] | config).encode()}
+    if "tokenizer" in case:
+        files["spiece.model"] = base64.b64decode(case["tokenizer"])
     tensors = tensors_of(case)
     if shards == 1:
         return files | {"model.safetensors": safetensors(tensors, dtype)}

@@ -3,6 +3,7 @@
 
 The libraries save each model and processor, load it again from those files, and run it.
 """
+import base64
 import functools
 import json
 import tempfile
@@ -14,6 +15,7 @@ import transformers as hf
 from cases import PROCESSORS, RECORDED, photo, samples_of, shape_of, values
 from PIL import Image
 from safetensors.numpy import load_file, save_file
+from sentencepiece import SentencePieceTrainer
 from timm.models._hub import save_for_hf
 
 VIT = {"hidden_size": 16, "num_hidden_layers": 2, "num_attention_heads": 2, "image_size": 16,
@@ -23,7 +25,9 @@ RESNET = {"embedding_size": 8, "hidden_sizes": [8, 16], "depths": [2, 1]}
 DETR = {"d_model": 16, "encoder_layers": 1, "decoder_layers": 2, "num_queries": 5,
         "encoder_attention_heads": 2, "decoder_attention_heads": 4, "encoder_ffn_dim": 24,
         "decoder_ffn_dim": 20}
+CLASSES = "a cat", "Two  DOGS!", "an Ärger's café"
 SHALLOW = {"layers": (1, 1, 1, 2)}
+CONVNEXT = {"depths": (1, 2, 1, 1), "dims": (8, 16, 16, 24)}
 CREATE_MODEL = timm.create_model
 
 
@@ -65,7 +69,8 @@ def transformer(name, shape, own_names=False, change=dict, **settings):
     outputs = model(input_of(shape), **{"interpolate_pos_encoding": True} if is_resized else {})
     wanted = (["logits", "pred_boxes"] if "pred_boxes" in outputs else
               ["logits"] if "logits" in outputs else
-              ["pooler_output"] if name == "ResNetModel" else ["last_hidden_state"])
+              ["pooler_output"] if name.startswith(("ResNet", "ConvNext", "Siglip")) else
+              ["last_hidden_state"])
     case = case_of(folder, shape, tensors, {key: outputs[key] for key in wanted})
     if "id2label" in settings:
         pipeline = hf.pipeline("image-classification", model,
@@ -74,10 +79,10 @@ def transformer(name, shape, own_names=False, change=dict, **settings):
     return case
 
 
-def from_timm(name, shape, classes=3, **config):
+def from_timm(name, shape, classes=3, arguments=SHALLOW, **config):
     folder = Path(tempfile.mkdtemp())
-    save_for_hf(CREATE_MODEL(name, num_classes=classes, **SHALLOW), folder, config, dict(SHALLOW),
-                safe_serialization=True)
+    save_for_hf(CREATE_MODEL(name, num_classes=classes, **arguments), folder, config,
+                dict(arguments), safe_serialization=True)
     tensors = fill(folder)
     model = CREATE_MODEL(f"local-dir:{folder}", pretrained=True).eval()
     output = model(input_of(shape))
@@ -92,6 +97,29 @@ def detr(shape, old_keys=None, **settings):
     def change(config):
         return config | {"backbone_config": None} | old_keys if old_keys else config
     return transformer("DetrForObjectDetection", shape, change=change, **DETR | settings)
+
+
+def siglip():
+    """It also has the logits of the library's pipeline for some classes."""
+    folder, shape = Path(tempfile.mkdtemp()), "1x3x16x16"
+    SentencePieceTrainer.train(
+        sentence_iterator=iter([*CLASSES, "this is a photo of"]), model_prefix=folder / "spiece",
+        vocab_size=28, hard_vocab_limit=False, pad_id=0, eos_id=1, unk_id=2, bos_id=-1,
+        normalization_rule_name="identity", minloglevel=2)
+    text = {key: VIT[key] for key in VIT if not key.endswith(("image_size", "patch_size"))}
+    hf.SiglipModel(hf.SiglipConfig(
+        text_config=text | {"vocab_size": 32, "bos_token_id": None, "eos_token_id": 1},
+        vision_config=VIT)).save_pretrained(folder)
+    tensors = fill(folder)
+    tokens = hf.SiglipTokenizer(str(folder / "spiece.model"))(
+        [f"This is a photo of {name}." for name in CLASSES], padding="max_length",
+        return_tensors="pt").input_ids
+    outputs = hf.SiglipModel.from_pretrained(folder)(tokens, input_of(shape))
+    return case_of(folder, shape, tensors, {
+        "pooler_output": outputs.vision_model_output.pooler_output}) | {
+        "tokenizer": base64.b64encode((folder / "spiece.model").read_bytes()).decode(),
+        "logits": dict(zip(CLASSES, outputs.logits_per_image[0].tolist())),
+        "texts": dict(zip(CLASSES, outputs.text_embeds.tolist()))}
 
 
 def models():
@@ -126,6 +154,15 @@ def models():
             "TimmWrapperForImageClassification", "1x3x64x64", architecture="resnet18",
             model_args=SHALLOW, pretrained_cfg=timm.get_pretrained_cfg("resnet18").to_dict(),
             id2label=dict(enumerate("abc")), problem_type="multi_label_classification"),
+        "timm-mobilenetv3": from_timm("mobilenetv3_small_050", "1x3x64x64", arguments={}),
+        "timm-efficientnet": from_timm("tf_efficientnetv2_b0", "1x3x64x51", 0, arguments={}),
+        "timm-convnext": from_timm("convnext_atto", "1x3x64x70", arguments=CONVNEXT),
+        "convnext": transformer("ConvNextForImageClassification", "1x3x32x40", num_stages=2,
+                                depths=[1, 2], hidden_sizes=[8, 16]),
+        "siglip": siglip(),
+        "siglip-images": transformer("SiglipVisionModel", "1x3x16x16", **ONE_LAYER),
+        "siglip-classifier": transformer("SiglipForImageClassification", "1x3x16x16",
+                                         vision_config=ONE_LAYER),
         "detr": detr("1x3x70x100", backbone="resnet18",
                      old_keys={"backbone": "resnet18", "use_timm_backbone": True}),
         "detr-dilated": detr("1x3x64x80", dilation=True, activation_function="gelu",

@@ -184,11 +184,10 @@ Option Option::one_of(const std::vector<std::string>& words) const {
   return Option(
       option_->transform(CLI::Validator(problem, fmt::format("{{{}}}", fmt::join(words, ",")))));
 }
-Option Option::existing_path(const std::string& exempt_prefix) const {
+Option Option::existing_path() const {
   return check(
-      [exempt_prefix](const std::string& path) -> std::string {
+      [](const std::string& path) -> std::string {
         std::error_code ignored;
-        if (!exempt_prefix.empty() && path.starts_with(exempt_prefix)) return "";
         if (std::filesystem::exists(path, ignored)) return "";
         throw CLI::FileError("there is no file '" + path + "'");
       },

@@ -34,7 +34,7 @@ class Option {
   Option between(double low, double high) const;
   // A positional argument also accepts the singular or plural of each word.
   Option one_of(const std::vector<std::string>& words) const;
-  Option existing_path(const std::string& exempt_prefix = {}) const;
+  Option existing_path() const;
   // `problem` returns what is wrong with a value, "" if nothing is; `kind` names such values.
   Option check(std::function<std::string(const std::string&)> problem,
                const std::string& kind = "") const;

@@ -185,6 +185,7 @@ Result<Reply> Client::call(const Call& call) try {
   // libcurl 7.88 would send the next request on a connection whose reply was left unfinished.
   if (code == CURLE_OK && !call.on_body) connections_ = connections;
   was_reset_ = code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR;
+  was_untrusted_ = code == CURLE_PEER_FAILED_VERIFICATION && reply.status < 400;
   if (code != CURLE_OK && reply.status < 400) return error_of(code, server);
   read_headers(easy, reply);
   return reply;

@@ -50,6 +50,8 @@ class Client {
                      const OnBody& on_body = {});
   // Whether the server broke the connection during the last call.
   [[nodiscard]] bool was_reset() const { return was_reset_; }
+  // Whether the last call failed because of the server's certificate.
+  [[nodiscard]] bool was_untrusted() const { return was_untrusted_; }
   // Makes the running call and all later ones fail. It is thread-safe.
   void cancel() { stop_.request_stop(); }
 
@@ -59,6 +61,7 @@ class Client {
   std::shared_ptr<void> connections_;  // libcurl's multi handle.
   std::stop_source stop_;
   bool was_reset_ = false;
+  bool was_untrusted_ = false;
 };
 
 // Escapes all but letters, digits, -._~ and the characters in `kept`. Both throw without libcurl.

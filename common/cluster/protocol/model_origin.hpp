@@ -16,8 +16,9 @@ struct ModelOrigin {
   // A converted model without a fingerprint has its former preprocess.yaml here.
   std::string former_reading = {};
   std::string commit = {};  // Only a model from Hugging Face has one.
+  std::string digest = {};  // Only a model that gives embeddings has one, for `hyps search`.
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelOrigin, arguments, fingerprint, former_reading,
-                                                commit)
+                                                commit, digest)
 
 }  // namespace hyps::protocol

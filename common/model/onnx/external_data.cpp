@@ -53,15 +53,19 @@ bool is_inside(const fs::path& path, const fs::path& folder) {
 }
 
 // The real path of a location. Symbolic links may lead anywhere within the folder, not out of it.
-Result<fs::path> resolve(const fs::path& model_folder, const std::string& location) {
+// In Hugging Face's cache, however, the model and its data both link to one folder of blobs.
+Result<fs::path> resolve(const fs::path& model, const std::string& location) {
   std::error_code code;
+  const fs::path blobs = fs::canonical(model, code).parent_path();
+  const fs::path model_folder = model.parent_path();
   const fs::path folder = fs::canonical(model_folder.empty() ? "." : model_folder, code);
   const fs::path path = code ? fs::path{} : fs::canonical(folder / location, code);
   if (code) {
     return Error{ErrorKind::not_found, fmt::format("external data '{}' cannot be opened in {}: {}",
                                                    location, folder.string(), code.message())};
   }
-  if (!is_inside(path, folder)) return leaves_folder(location);
+  const bool is_blob = blobs.filename() == "blobs" && path.parent_path() == blobs;
+  if (!is_inside(path, folder) && !is_blob) return leaves_folder(location);
   if (!fs::is_regular_file(path, code)) {
     return Error{ErrorKind::invalid, fmt::format("external data '{}' is not a file", location)};
   }
@@ -139,8 +143,8 @@ Result<cnn::Tensor> ExternalFiles::tensor(const ::onnx::TensorProto& proto, bool
 
 Result<Blob> ExternalFiles::mapped(const std::string& location) {
   if (const auto known = files_.find(location); known != files_.end()) return known->second;
-  HYPS_TRY(const fs::path path, location == kOwnFile ? Result<fs::path>(model_)
-                                                     : resolve(model_.parent_path(), location));
+  HYPS_TRY(const fs::path path,
+           location == kOwnFile ? Result<fs::path>(model_) : resolve(model_, location));
   HYPS_TRY(Blob file, map_file(path));
   files_.emplace(location, file);
   return file;

@@ -2,7 +2,15 @@
 
 namespace hyps::onnx {
 
+Status refuse_lfs_pointer(std::string_view bytes) {
+  if (!bytes.starts_with("version https://git-lfs")) return {};
+  return invalid(
+      "the file is only a pointer of Git LFS; install git-lfs, and run `git lfs pull` in its "
+      "folder");
+}
+
 Status refuse_foreign_format(std::string_view bytes) {
+  HYPS_CHECK(refuse_lfs_pointer(bytes));
   using namespace std::string_view_literals;
   // A zip archive ends with the names of its members.
   constexpr std::size_t kDirectoryBytes = std::size_t{1} << 20U;

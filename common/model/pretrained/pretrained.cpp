@@ -27,10 +27,17 @@ Architecture architecture_of(const nlohmann::json& values) {
       {"Dinov2ForImageClassification", vision_transformer},
       {"ResNetModel", transformers_resnet},
       {"ResNetForImageClassification", transformers_resnet},
+      {"ConvNextModel", transformers_convnext},
+      {"ConvNextForImageClassification", transformers_convnext},
+      {"SiglipModel", siglip},
+      {"SiglipVisionModel", siglip},
+      {"SiglipForImageClassification", siglip},
       {"DetrForObjectDetection", detr}};
   if (!values.is_object()) throw invalid("config.json is not a JSON object");
   std::string name = Config(values).text("architecture", "");  // This key is timm's.
   if (is_timm_resnet(name)) return {name, timm_resnet};
+  if (is_timm_efficientnet(name)) return {name, timm_efficientnet};
+  if (is_timm_convnext(name)) return {name, timm_convnext};
   const auto classes = values.find("architectures");
   if (name.empty() && classes != values.end() && classes->is_array() && !classes->empty() &&
       classes->front().is_string())
@@ -38,7 +45,8 @@ Architecture architecture_of(const nlohmann::json& values) {
   if (kClasses.contains(name)) return {name, kClasses.at(name)};
   throw Error{ErrorKind::unsupported,
               name.empty() ? "config.json names no architecture"
-                           : fmt::format("hyps builds only ViT, DeiT, DINOv2, ResNet and DETR, "
+                           : fmt::format("hyps builds only ViT, DeiT, DINOv2, SigLIP, ResNet, "
+                                         "ConvNeXt, DETR, and timm's MobileNetV3 and EfficientNet, "
                                          "and this is a {}",
                                          printable(name.substr(0, 100)))};
 }
@@ -52,7 +60,8 @@ nlohmann::json values_in(std::string_view config) {
 
 cnn::Shape checked_input(const Config& config, cnn::Shape input) {
   if (input.empty()) {
-    const std::int64_t side = config.count("image_size", 224);
+    const std::int64_t side =
+        config.count("image_size", config.section("vision_config").count("image_size", 224));
     input = {1, config.count("num_channels", 3), side, side};
   }
   const auto is_extent = [](std::int64_t extent) { return extent >= 1 && extent <= kMaxSide; };
@@ -63,6 +72,15 @@ cnn::Shape checked_input(const Config& config, cnn::Shape input) {
 
 }  // namespace
 
+void Source::accept_timm_config(std::vector<std::string> shown) const {
+  config.choice("global_pool", {"avg"});
+  config.section("model_args").choice("global_pool", {"avg"});
+  shown.insert(shown.end(),
+               {"global_pool", "num_classes", "in_chans", "drop_rate", "drop_path_rate"});
+  config.require_empty("model_args", shown);
+  weights.rename({{"timm_model.", ""}});  // Transformers wraps the model.
+}
+
 Status check_architecture(std::string_view config) try {
   architecture_of(values_in(config));
   return {};
@@ -71,13 +89,14 @@ Status check_architecture(std::string_view config) try {
 }
 
 Result<cnn::Graph> build(std::string_view config, const std::vector<Blob>& safetensors,
-                         const cnn::Shape& input, const Spill& spill) try {
+                         const cnn::Shape& input, const Spill& spill,
+                         const cnn::Tensor& classes) try {
   const nlohmann::json values = values_in(config);
   const auto [name, add_layers] = architecture_of(values);
   const cnn::Shape shape = checked_input(Config(values), input);
   Weights weights(safetensors, spill);
   zoo::Builder builder(name, {"pixel_values", cnn::DType::f32, shape}, weights);
-  const Outputs outputs = add_layers({Config(values), weights, builder, shape, name});
+  const Outputs outputs = add_layers({Config(values), weights, builder, shape, name, classes});
   weights.check_all_used();
   return builder.finish_folded(outputs);
 } catch (const Error& error) {

@@ -145,16 +145,8 @@ Map timm_resnet_body(const Source& s, const std::string& prefix, bool is_dilated
 }
 
 Outputs timm_resnet(const Source& s) {
-  s.config.choice("global_pool", {"avg"});
-  s.config.section("model_args").choice("global_pool", {"avg"});
-  // The others matter only for training, or show in the weights.
-  s.config.require_empty(
-      "model_args", {"global_pool", "num_classes", "in_chans", "layers", "channels", "drop_rate",
-                     "drop_path_rate", "drop_block_rate", "zero_init_last"});
-  s.weights.rename({{"timm_model.", ""}});  // Transformers wraps the model.
-  const Map x = add_pool(s, timm_resnet_body(s, "", /*is_dilated=*/false));
-  return {s.weights.has("fc.weight") ? s.output("logits", s.classifier("fc", x))
-                                     : s.output("pooler_output", x)};
+  s.accept_timm_config({"layers", "channels", "drop_block_rate", "zero_init_last"});
+  return {s.timm_head("fc", add_pool(s, timm_resnet_body(s, "", /*is_dilated=*/false)))};
 }
 
 }  // namespace hyps::pretrained

@@ -5,6 +5,7 @@
 
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
+#include "common/model/onnx/foreign_formats.hpp"
 
 namespace hyps::pretrained {
 namespace {
@@ -48,6 +49,7 @@ Result<StoredTensor> read_entry(const nlohmann::json& entry, const Blob& data) {
 Result<StoredTensors> parse_safetensors(const Blob& file) {
   const Error malformed =
       invalid("the weights are not in the safetensors format, or truncated; download them again");
+  HYPS_CHECK(onnx::refuse_lfs_pointer(file.text()));
   std::uint64_t length = 0;  // It is little-endian, like every processor that hyps runs on.
   if (file.size() < sizeof(length)) return malformed;
   std::memcpy(&length, file.data(), sizeof(length));

@@ -30,6 +30,7 @@ Weights::Weights(const std::vector<Blob>& files, Spill spill) : spill_(std::move
     if (!tensors->empty())
       throw invalid("two files hold the tensor " + printable(tensors->begin()->first));
   }
+  rename({{"_orig_mod.", ""}});  // torch.compile wraps the model.
 }
 
 const StoredTensor& Weights::find(const std::string& name) const {
@@ -103,6 +104,33 @@ void Weights::rename(const std::vector<std::pair<std::string, std::string>>& par
       throw invalid("the weights hold the tensor " + printable(name) + " under two names");
   }
   tensors_ = std::move(renamed);
+}
+
+void Weights::add_axes(const std::string& name, std::size_t rank) {
+  const std::size_t present = find(name).shape.size();
+  tensors_.at(name).shape.resize(std::max(rank, present), 1);
+}
+
+void Weights::split(const std::string& name, const std::vector<std::string>& parts) {
+  const StoredTensor whole = find(name);
+  if (whole.shape.empty() || whole.shape[0] % std::ssize(parts) != 0)
+    throw invalid(fmt::format("{} should have {} equal parts", name, parts.size()));
+  tensors_.erase(name);
+  const std::size_t bytes = whole.bytes.size() / parts.size();
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    StoredTensor& part = tensors_[parts[i]] = whole;
+    part.shape[0] /= std::ssize(parts);
+    part.bytes = whole.bytes.slice(i * bytes, bytes);
+  }
+}
+
+std::vector<float> Weights::row(const std::string& matrix, std::int64_t index) const {
+  const std::int64_t rows = shape_of(matrix, 2)[0];
+  if (index < 0 || index >= rows) throw invalid(fmt::format("{} has no row {}", matrix, index));
+  StoredTensor one = find(matrix);
+  const std::size_t bytes = one.bytes.size() / static_cast<std::size_t>(rows);
+  one.bytes = one.bytes.slice(static_cast<std::size_t>(index) * bytes, bytes);
+  return floats_of(one);
 }
 
 void Weights::ignore(const std::string& prefix) {

@@ -24,6 +24,11 @@ class Weights final : public zoo::TrainedWeights {
   [[nodiscard]] const cnn::Shape& shape_of(const std::string& name, std::size_t rank) const;
   // In each tensor's name, replaces the first part of each pair with the second.
   void rename(const std::vector<std::pair<std::string, std::string>>& parts);
+  // Appends axes of length 1, until the tensor has this many.
+  void add_axes(const std::string& name, std::size_t rank);
+  // Replaces a tensor with equal parts of its first axis.
+  void split(const std::string& name, const std::vector<std::string>& parts);
+  [[nodiscard]] std::vector<float> row(const std::string& matrix, std::int64_t index) const;
   // Inference does not need the tensors whose names have this prefix.
   void ignore(const std::string& prefix);
   void check_all_used() const;

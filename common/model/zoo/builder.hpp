@@ -126,6 +126,9 @@ class Builder {
   Map slice(const std::string& name, const Map& x, std::int64_t axis, std::int64_t begin,
             std::int64_t end);
 
+  // For an operator that only this version of ONNX has. Some others then take other inputs.
+  void use_opset(int version) { graph_.opset = version; }
+
   Result<cnn::Graph> finish(const Map& output);
   // It also computes whatever depends only on weights.
   Result<cnn::Graph> finish_folded(const std::vector<Map>& outputs);

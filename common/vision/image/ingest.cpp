@@ -30,6 +30,14 @@ Result<cnn::Tensor> parse_tensor(const Blob& payload, TensorParser parse_tensor_
   if (payload.text().starts_with("\x93NUMPY")) return cnn::parse_npy(payload);
   auto tensor = parse_tensor_proto(payload);
   if (tensor.ok()) return tensor;
+  const std::string_view text = payload.text();
+  if (text.starts_with("b'") || text.starts_with("b\"") || text.starts_with("{'") ||
+      (text.starts_with("data:") && text.contains(",b'")) ||
+      (looks_like_json(payload) && text.contains("\"b'"))) {
+    return invalid(
+        "the input is in Python's notation, such as b'...'; call .decode() on the base64, and make "
+        "JSON with json.dumps() instead of str()");
+  }
   if (looks_like_json(payload)) {
     return invalid(
         "the input is not an image but JSON; exactly one of its strings must be an image in "

@@ -27,6 +27,7 @@
 #include "services/cli/models/model_source.hpp"
 #include "services/cli/models/networks.hpp"
 #include "services/cli/models/smoke_test.hpp"
+#include "services/cli/search/maker.hpp"
 
 namespace hyps::cli {
 
@@ -336,7 +337,9 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   }
   if (model.reader.detector) keep_default_detector(*client, name, second_models);
   HYPS_CHECK(apply_fast(*client, options.fast, model, deployment.spec));
-  deployment.origin = origin_of(options, deployment.spec);
+  const bool embeds = model.reader.task == answer::Task::embed;
+  HYPS_TRY(std::string digest, embeds ? digest_of_model(options.files.model) : std::string());
+  deployment.origin = origin_of(options, deployment.spec, std::move(digest));
   HYPS_CHECK(send_deployment(*client, model, deployment, scratch.path()));
   if (options.no_wait) {
     fmt::print("{} is deployed; `hyps get models` tells when it is ready{}\n", name,

@@ -202,11 +202,12 @@ Result<std::map<std::string, Deployed>> deployed_models(Client& client) {
   return deployed;
 }
 
-std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec) {
+std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec, std::string digest) {
   DeployOptions shown = options_of(spec);
   const SettingTexts implied = texts_of(settings_of(shown));
   const SettingTexts given = given_settings(options);
-  protocol::ModelOrigin origin{.fingerprint = fingerprint_of(options, digest_of_file_or_folder)};
+  protocol::ModelOrigin origin{.fingerprint = fingerprint_of(options, digest_of_file_or_folder),
+                               .digest = std::move(digest)};
   if (names_repository(options.files.model)) {
     if (const auto source = find_model(options.files.model)) origin.commit = source->commit;
   }

@@ -30,6 +30,7 @@ SettingTexts given_settings(const DeployOptions& options);
 std::string as_options(const SettingTexts& settings);
 
 // Returns the ModelOrigin of a deployment with these options and settings, as JSON.
-std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec);
+std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec,
+                      std::string digest = {});
 
 }  // namespace hyps::cli

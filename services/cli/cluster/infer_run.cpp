@@ -17,6 +17,7 @@
 #include "services/cli/output/result_file.hpp"
 #include "services/cli/output/result_printer.hpp"
 #include "services/cli/output/run_summary.hpp"
+#include "services/cli/search/maker.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -113,6 +114,7 @@ class Inference {
     if (!model && !is_refusal(model.error())) return model.error();
     if (!model) model = reply::ModelDetails();
     revision_ = model->revision;
+    maker_ = maker_of(*model);
     return dump({options_.manner.model, options_.fps, model->fast && options_.manner.keep_outputs,
                  model->revision, model->weights, model->precision, model->windows, model->then,
                  model->max_crops.value_or(0)});
@@ -216,6 +218,7 @@ class Inference {
       code_ = kBadResult;
     }
     if (events_) keep_for_events(position, frame, result);
+    if (saved_ && !maker_.is_null() && json.contains("embedding")) json[Index::kMakerKey] = maker_;
     json["image"] = outcome.image = frame.name;
     outcome.time_s = frame.time_s;
     if (frame.time_s) json["time_s"] = *frame.time_s;
@@ -316,6 +319,7 @@ class Inference {
 
   std::optional<ResultFile> saved_;
   std::string revision_;  // The one that the file is for, once that is known.
+  Json maker_;
   std::size_t unwanted_ = 0, unsaved_ = 0;
 
   Texts drawn_, inputs_;  // By file.

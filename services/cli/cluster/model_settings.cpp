@@ -39,6 +39,7 @@ void copy_common_keys(const SettingTable& from, const SettingTable& to) {
 SettingTable settings_of(ModelFiles& files) {
   return {
       {"labels", &files.labels, "File with one class name per line [MODEL.labels.txt]", kPath},
+      {"classes", &files.classes, "For SigLIP, the classes in your own words: 'a parcel,a cat'"},
       {"preprocess", &files.preprocess,
        fmt::format("How images are prepared: {}, or a YAML file with the model's settings "
                    "[MODEL.yaml or MODEL.yml]", fmt::join(image::preprocess_kind_names(), ", ")), kPath}};

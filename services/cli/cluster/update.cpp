@@ -141,8 +141,8 @@ Status Update::check_kept() const {
   const SettingTable table = settings_of(any);
   for (const auto& [key, texts] : kept_) {
     const std::string had = "was deployed with" + as_options({{key, texts}});
-    const bool describes_network =
-        key == "labels" || key == "preprocess" || key == "input" || key == "plan";
+    const bool describes_network = key == "labels" || key == "classes" || key == "preprocess" ||
+                                   key == "input" || key == "plan";
     if (describes_network && !is_same_source_ && !is_same_network_)
       return undecided(had + ", which describes another file", key);
     if (row_of(table, key).is(Setting::kPath) && std::ranges::any_of(texts, names_missing_file))

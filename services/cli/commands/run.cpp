@@ -132,9 +132,11 @@ Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engi
     return invalid(
         "a folder of partitions has a fixed precision; pass --precision to `hyps partition`");
   }
-  if (!options.files.preprocess.empty() || !options.files.labels.empty()) {
+  if (!options.files.preprocess.empty() || !options.files.labels.empty() ||
+      !options.files.classes.empty()) {
     return invalid(
-        "a folder of partitions has fixed settings; pass --preprocess and --labels to `hyps "
+        "a folder of partitions has fixed settings; pass --preprocess, --labels and --classes to "
+        "`hyps "
         "partition`");
   }
   if (!options.pipeline.windows.empty() || !options.pipeline.then.empty()) {
@@ -242,8 +244,7 @@ void add_run(Cli& cli) {
   verb.option("model", &options->files.model,
               "MODEL.onnx, a folder with a model or from `hyps partition`, or "
               "hf:OWNER/NAME[@REVISION] from Hugging Face")
-      .required()
-      .existing_path("hf:");
+      .required();
   verb.option("image", &options->image,
               "An image, TensorProto (.pb), .npy, or .npz with an array for each input")
       .existing_path()

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -17,6 +18,7 @@
 #include "common/base/text.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/model/pretrained/pretrained.hpp"
+#include "services/cli/models/text_encoder.hpp"
 #include "services/cli/models/transformers_files.hpp"
 
 namespace hyps::cli {
@@ -26,8 +28,12 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxJsonBytes = 16U << 20U;
 
-Status write_network(const std::string& config, const std::vector<Blob>& weights,
-                     const cnn::Shape& input, const fs::path& file) {
+Status write_network(const fs::path& folder, const cnn::Shape& input,
+                     const std::vector<std::string>& classes, const fs::path& file) {
+  HYPS_TRY(const std::string config, read_config(folder));
+  HYPS_TRY(const std::vector<Blob> weights, map_weights(folder));
+  HYPS_TRY(const cnn::Tensor texts,
+           classes.empty() ? cnn::Tensor() : embed_classes(folder, classes));
   // The mapping outlives the file's name.
   const auto spill = [path = file.parent_path() / "tensor"](const Blob& bytes) -> Result<Blob> {
     HYPS_CHECK(write_file(path, bytes.bytes()));
@@ -35,7 +41,7 @@ Status write_network(const std::string& config, const std::vector<Blob>& weights
     ::unlink(path.c_str());
     return mapped;
   };
-  HYPS_TRY(const cnn::Graph graph, pretrained::build(config, weights, input, spill));
+  HYPS_TRY(const cnn::Graph graph, pretrained::build(config, weights, input, spill, texts));
   HYPS_CHECK(onnx::save(graph, file));
   for (const fs::path& written : {file, file.parent_path() / "weights.bin"})
     (void)::fdatasync(Descriptor::for_writing(written, 0, 0).number());
@@ -77,14 +83,42 @@ void remove_conversions_of_deleted_folders(const fs::path& cache) {
   }
 }
 
+// Optimum cannot infer it for a folder.
+const char* export_task(const nlohmann::json& config) {
+  const std::string name = config.contains("architectures") ? config["architectures"].dump() : "";
+  if (name.contains("ForImageClassification")) return "image-classification";
+  if (name.contains("ForObjectDetection")) return "object-detection";
+  if (name.contains("ForSemanticSegmentation")) return "semantic-segmentation";
+  if (name.contains("ForDepthEstimation")) return "depth-estimation";
+  return name.empty() ? "auto" : "feature-extraction";
+}
+
+// Optimum cannot load a folder of timm.
+std::string export_commands(const std::string& origin, const nlohmann::json& config) {
+  const std::string word = shell_word(origin);
+  if (!config.contains("architecture")) {
+    return fmt::format(
+        "exporter/bin/pip install 'optimum-onnx[onnxruntime]' timm\n    exporter/bin/optimum-cli "
+        "export onnx --model {} --task {} exported",
+        word, export_task(config));
+  }
+  std::error_code ignored;
+  return fmt::format(
+      "exporter/bin/pip install timm onnxscript\n    exporter/bin/python -c 'import sys, timm, "
+      "torch; m = timm.create_model(sys.argv[1], pretrained=True).eval(); timm.models.save_for_hf"
+      "(m, \"exported\"); torch.onnx.export(m, torch.zeros(1, *m.pretrained_cfg[\"input_size\"]), "
+      "\"exported/model.onnx\", input_names=[\"pixel_values\"])' {}:{}",
+      fs::is_directory(origin, ignored) ? "local-dir" : "hf-hub", word);
+}
+
 }  // namespace
 
-Error with_export_advice(Error error, const std::string& origin) {
+Error with_export_advice(Error error, const std::string& origin, const std::string& config) {
   if (error.kind != ErrorKind::unsupported) return error;
   error.message += fmt::format(
-      ". Export it on a PC with `pip install 'optimum-onnx[onnxruntime]' timm` and `optimum-cli "
-      "export onnx --model {} exported`, and give hyps the folder `exported`",
-      shell_word(origin));
+      ". Export it on a PC with these commands, and give hyps `exported/model.onnx`:\n    "
+      "python3 -m venv exporter\n    {}",
+      export_commands(origin, parse_json_or_discard(config)));
   return error;
 }
 
@@ -109,20 +143,33 @@ Result<std::set<std::string>> weight_files_in(const fs::path& folder) {
   return files;
 }
 
-Result<fs::path> convert(const fs::path& folder, const cnn::Shape& input) {
-  HYPS_TRY(const std::string config, read_config(folder));
+Result<std::vector<Blob>> map_weights(const fs::path& folder) {
   HYPS_TRY(const auto files, weight_files_in(folder));
-  std::error_code error;
   std::vector<Blob> weights;
-  std::string stamp = HYPS_VERSION + cnn::to_string(input) + config;
   for (const std::string& file : files) {
     HYPS_TRY(weights.emplace_back(), map_file(folder / file));
-    stamp += fmt::format("{} {} {}", file, weights.back().size(),
+  }
+  return weights;
+}
+
+Result<fs::path> convert(const ModelSource& source, const cnn::Shape& input,
+                         const std::vector<std::string>& classes) {
+  const fs::path folder = source.file.parent_path();
+  HYPS_TRY(const std::string config, read_config(folder));
+  HYPS_TRY(auto files, weight_files_in(folder));
+  if (!classes.empty()) files.insert(kTokenizerFile);
+  std::error_code error;
+  std::string stamp =
+      fmt::format("{}{}{}{}", HYPS_VERSION, cnn::to_string(input), config, fmt::join(classes, ","));
+  for (const std::string& file : files) {
+    stamp += fmt::format("{} {} {}", file, fs::file_size(folder / file, error),
                          fs::last_write_time(folder / file, error).time_since_epoch().count());
   }
   stamp = digest_of(stamp).hex();
-  const fs::path place =
-      cache_folder("converted") / digest_of(fs::canonical(folder, error).native()).hex();
+  // A repository's commits share their unchanged files, and so their conversion.
+  const fs::path owner =
+      fs::canonical(source.repository.empty() ? folder : folder.parent_path(), error);
+  const fs::path place = cache_folder("converted") / digest_of(owner.native()).hex();
   const fs::path file = place / stamp / "model.onnx";
   error = create_private_folder(place.parent_path());
   if (hold(file)) return file;
@@ -134,16 +181,17 @@ Result<fs::path> convert(const fs::path& folder, const cnn::Shape& input) {
   }
   if (hold(file)) return file;
   remove_unused_conversions(place);
-  (void)write_file(place.string() + ".source", fs::canonical(folder, error).string());
+  (void)write_file(place.string() + ".source", owner.string());
   remove_conversions_of_deleted_folders(place.parent_path());
   const fs::path partial = place / "partial";
   fs::create_directories(partial, error);
-  const Status written = write_network(config, weights, input, partial / "model.onnx");
+  const Status written = write_network(folder, input, classes, partial / "model.onnx");
   if (written) fs::rename(partial, file.parent_path(), error);
   if (written && !error && hold(file)) return file;
   const Error failure = written ? Error{ErrorKind::io, error.message()} : written.error();
   fs::remove_all(partial, error);
-  return with_export_advice(failure, folder);
+  return with_export_advice(
+      failure, source.repository.empty() ? folder.string() : source.repository, config);
 }
 
 }  // namespace hyps::cli

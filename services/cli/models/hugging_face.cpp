@@ -11,7 +11,6 @@
 #include <regex>
 
 #include "common/base/cache_folder.hpp"
-#include "common/base/child_process.hpp"
 #include "common/base/encoding.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
@@ -19,7 +18,7 @@
 #include "common/base/private_folder.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
-#include "common/cluster/http/client.hpp"
+#include "services/cli/models/hub_server.hpp"
 #include "services/cli/output/progress.hpp"
 
 namespace hyps::cli {
@@ -40,58 +39,65 @@ bool is_hex(const std::string& text, std::size_t digits) {
   return text.size() == digits && text.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
-bool is_offline() {
-  const std::string value = lower_case(environment("HF_HUB_OFFLINE"));
-  return value == "1" || value == "on" || value == "yes" || value == "true";
-}
-
 Error offline() {
   return {ErrorKind::not_found, "it is not in the cache, and HF_HUB_OFFLINE is set"};
 }
 
-// The errors are not_found (the server refuses the request), disconnected, and those of the client.
-Result<http::Reply> ask(http::Client::Call call) {
-  std::string endpoint = environment("HF_ENDPOINT", "https://huggingface.co");
-  if (endpoint.ends_with('/')) endpoint.pop_back();
-  const std::string token = environment("HF_TOKEN");
-  if (printable(token) != token) return invalid("the token has a character that no token has");
-  if (!token.empty()) call.headers = {"Authorization: Bearer " + token};
-  call.target = endpoint + "/" + call.target;
-  call.follows_redirects = true;
-  HYPS_TRY(http::Reply reply, http::Client().call(call));
-  if (reply.status < 400) return reply;
-  const bool is_refused = reply.status == 401 || reply.status == 403 || reply.status == 404;
-  return Error{is_refused ? ErrorKind::not_found : ErrorKind::disconnected,
-               fmt::format("the server replies with status {}", reply.status)};
+Error no_space(const fs::path& file, std::uint64_t needed) {
+  std::error_code error;
+  const fs::path folder = file.parent_path();
+  return {ErrorKind::overloaded,
+          fmt::format("it needs {} of space, but {} has only {} free; make room, or set "
+                      "XDG_CACHE_HOME to a folder on another disk",
+                      format_bytes(static_cast<std::int64_t>(needed)), folder.string(),
+                      format_bytes(static_cast<std::int64_t>(fs::space(folder, error).available)))};
 }
 
 // Continues `file` where it ends, or starts again if the server cannot do that.
-Status continue_download(const std::string& path, const fs::path& file, std::uint64_t bytes) {
+Result<http::Reply> continue_download(const std::string& path, const fs::path& file,
+                                      std::uint64_t bytes, std::uint64_t& largest_size) {
   Progress progress("downloading");
   std::error_code error;
   std::uint64_t size = fs::exists(file, error) ? fs::file_size(file, error) : 0;
-  if (size > 0 && size >= bytes) return {};
+  if (size > 0 && size >= bytes) return http::Reply();
+  if (fs::space(file.parent_path(), error).available < bytes - size)
+    return no_space(file, bytes - size);
   std::ofstream out(file, std::ios::binary | std::ios::app);
+  if (!out) return Error{ErrorKind::io, "cannot write " + file.string()};
   const auto save = [&](std::string& part) {
     out << part << std::flush;
-    progress.show(std::min(size += part.size(), bytes), bytes);
+    largest_size = std::max(largest_size, size += part.size());
+    progress.show(std::min(size, bytes), bytes);
     part.clear();
     return out.good();
   };
-  const auto reply = ask({.target = path, .resume_from = size, .on_body = save});
-  if (!out) return Error{ErrorKind::io, "cannot write " + file.string() + "; is the disk full?"};
-  if (reply) return {};
+  auto reply = ask_hub({.target = path, .resume_from = size, .on_body = save});
+  out.close();
+  if (!out) {
+    fs::remove(file, error);
+    return no_space(file, bytes);
+  }
   const bool restarts =
-      reply.error().kind == ErrorKind::unsupported && size > 0 && fs::remove(file, error);
-  return restarts ? continue_download(path, file, bytes) : reply.error();
+      !reply && reply.error().kind == ErrorKind::unsupported && size > 0 && fs::remove(file, error);
+  return restarts ? continue_download(path, file, bytes, largest_size) : reply;
 }
 
-Error with_advice(Error error) {
-  if (error.kind == ErrorKind::not_found)
-    error.message += "; check the name, and set HF_TOKEN for a private or gated model";
-  if (error.kind == ErrorKind::disconnected)
-    error = {ErrorKind::io, error.message + "; repeat the command, and it continues"};
-  return error;
+// Both names then take the space of one file, unless they are on different disks.
+bool link_or_copy(const fs::path& from, const fs::path& to) {
+  std::error_code error;
+  const fs::path source = fs::canonical(from, error);
+  if (error) return false;
+  fs::create_hard_link(source, to, error);
+  if (!error) return true;
+  const fs::path partial = to.string() + ".part";
+  if (fs::copy_file(source, partial, fs::copy_options::overwrite_existing, error))
+    fs::rename(partial, to, error);
+  fs::remove(partial, error);
+  return fs::exists(to, error);
+}
+
+fs::path library_folder_of(const std::string& name) {
+  return library_cache() / ("models--" + std::regex_replace(name, std::regex("/"), "--"));
 }
 
 // Git names a small file by the SHA-1 of a header and its content, and Git LFS by its SHA-256.
@@ -122,6 +128,26 @@ Status create_cache(const fs::path& folder) {
                            folder.string(), error.message())};
 }
 
+// A file gets its name only once it is verified and synced.
+Status download_verified(const std::string& path, std::uint64_t bytes, const fs::path& blob) {
+  const fs::path partial = blob.string() + ".part";
+  std::error_code error;
+  // What an earlier command has left may be damaged, so a mismatch earns a fresh start.
+  for (int attempts = fs::exists(partial, error) ? 2 : 1; attempts > 0; --attempts) {
+    std::uint64_t size = 0;
+    HYPS_CHECK(with_retries([&] { return continue_download(path, partial, bytes, size); }, size));
+    if (has_checksum(partial, blob.filename())) {
+      if (::fdatasync(Descriptor::for_writing(partial, 0, 0).number()) == 0)
+        fs::rename(partial, blob, error);
+      if (fs::exists(blob, error)) return {};
+      fs::remove(partial, error);
+      return no_space(blob, bytes);
+    }
+    fs::remove(partial, error);
+  }
+  return Error{ErrorKind::corrupt, "the download does not match its checksum; repeat the command"};
+}
+
 }  // namespace
 
 fs::path Repository::folder() const { return folder_of(name_) / commit_; }
@@ -144,31 +170,50 @@ Status Repository::read_listing(const std::string& json) try {
   return Error{ErrorKind::io, "the server's reply is not a list of files; check HF_ENDPOINT"};
 }
 
+bool Repository::read_library_cache(const std::string& revision) {
+  const fs::path library = library_folder_of(name_);
+  const auto named = read_text_file(library / "refs" / revision, kSha256Digits);
+  commit_ = named ? named->substr(0, kSha1Digits) : revision;
+  if (!is_hex(commit_, kSha1Digits)) return false;
+  const fs::path snapshot = library / "snapshots" / commit_;
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(snapshot, error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string path = at->path().lexically_relative(snapshot);
+    if (is_plain_path(path)) files_.insert(path);
+  }
+  return !files_.empty();
+}
+
 Result<Repository> Repository::open(const std::string& name, const std::string& revision) {
   if (!is_plain_path(name) || std::ranges::count(name, '/') != 1 || !is_plain_path(revision))
     return invalid("write hf:OWNER/NAME, or hf:OWNER/NAME@REVISION");
   const std::string escaped = std::regex_replace(revision, std::regex("/"), "%2F");
-  const fs::path cached = folder_of(name) / "revisions" / escaped;
-  Repository repository;
-  repository.name_ = name;
-  const auto known = read_text_file(cached, 16U << 20U);
-  const bool is_known = known && repository.read_listing(*known);
-  if (is_known && (is_offline() || revision == repository.commit_)) return repository;
-  if (is_offline()) return offline();
-  const auto listing =
-      ask({.target = "api/models/" + name + "/revision/" + escaped, .max_reply_bytes = 16U << 20U});
-  if (!listing && is_known && listing.error().kind == ErrorKind::disconnected) {
-    fmt::print(stderr, "using the cached copy of {}: {}\n", name, listing.error().message);
-    return repository;
+  const fs::path listing_file = folder_of(name) / "revisions" / escaped;
+  Repository cached;
+  cached.name_ = name;
+  Repository current = cached;
+  const auto known = read_text_file(listing_file, 16U << 20U);
+  const bool is_listed = known && cached.read_listing(*known);
+  if (is_listed && revision == cached.commit_) return cached;
+  const bool is_cached = is_listed || cached.read_library_cache(revision);
+  if (is_hub_offline()) return is_cached ? Result(cached) : offline();
+  const auto ask = [&] {
+    return ask_hub(
+        {.target = "api/models/" + name + "/revision/" + escaped, .max_reply_bytes = 16U << 20U});
+  };
+  const auto listing = is_cached ? ask() : with_retries(ask);
+  const Status read = listing ? current.read_listing(listing->text) : listing.error();
+  if (!read && !is_cached) return read.error();
+  if (!read) {
+    fmt::print(stderr, "using the cached copy of {}: {}\n", name, read.error().message);
+    return cached;
   }
-  if (!listing) return with_advice(listing.error());
-  repository.files_.clear();
-  HYPS_CHECK(repository.read_listing(listing->text));
-  HYPS_CHECK(create_cache(cached.parent_path()));
-  HYPS_CHECK(write_file(cached.parent_path() / repository.commit_, listing->text));
-  repository.listing_ = listing->text;
-  repository.listing_file_ = cached;
-  return repository;
+  HYPS_CHECK(create_cache(listing_file.parent_path()));
+  HYPS_CHECK(write_file(listing_file.parent_path() / current.commit_, listing->text));
+  current.listing_ = listing->text;
+  current.listing_file_ = listing_file;
+  return current;
 }
 
 Status Repository::keep_for_offline_use() const {
@@ -180,49 +225,42 @@ Status Repository::fetch(const std::string& file) const {
     return Error{ErrorKind::not_found, "the repository has no " + printable(file)};
   std::error_code error;
   if (fs::exists(folder() / file, error)) return {};
-  const Status status = is_offline() ? offline() : download(file);
+  const Status status = download(file);
   return status ? status : status.error().about(file);
 }
 
-// A file gets its name only once it is verified and synced.
 Status Repository::download(const std::string& file) const {
   const fs::path target = folder() / file;
-  const fs::path partial = target.string() + ".part";
+  const fs::path blobs = folder_of(name_) / "blobs";
   HYPS_CHECK(create_cache(target.parent_path()));
-  const Descriptor lock = Descriptor::for_writing(folder() / ".lock", O_CREAT, 0666);
+  HYPS_CHECK(create_cache(blobs));
+  const Descriptor lock = Descriptor::for_writing(blobs / ".lock", O_CREAT, 0666);
   (void)::flock(lock.number(), LOCK_EX);  // Another command may be downloading it.
   std::error_code error;
-  if (fs::exists(target, error)) return {};
+  const fs::path library = library_folder_of(name_);
+  if (fs::exists(target, error) || link_or_copy(library / "snapshots" / commit_ / file, target))
+    return {};
+  if (is_hub_offline()) return offline();
   const std::string path = name_ + "/resolve/" + commit_ + "/" + file;
-  auto head = ask({.method = http::Client::Method::head, .target = path});
-  if (!head) return with_advice(head.error());
+  const auto ask = [&] { return ask_hub({.method = http::Client::Method::head, .target = path}); };
+  HYPS_TRY(http::Reply head, with_retries(ask));
   // A large file is redirected, and only the redirect's own headers then describe it.
-  const auto header = [&all = head->headers](const char* linked, const char* own) {
+  const auto header = [&all = head.headers](const char* linked, const char* own) {
     return all[all.contains(linked) ? linked : own].substr(0, 200);
   };
   const std::string checksum =
       std::regex_replace(lower_case(header("x-linked-etag", "etag")), std::regex("^w/|\""), "");
   if (!is_hex(checksum, kSha1Digits) && !is_hex(checksum, kSha256Digits))
     return Error{ErrorKind::io, "the server gives no checksum for it; check HF_ENDPOINT"};
+  const fs::path blob = blobs / checksum;
+  if (link_or_copy(blob, target) || link_or_copy(library / "blobs" / checksum, target)) return {};
   const std::uint64_t bytes =
       std::strtoull(header("x-linked-size", "content-length").c_str(), nullptr, 10);
   if (bytes >= 1U << 20U)
     fmt::print(stderr, "downloading {}, {}\n", file,
                format_bytes(static_cast<std::int64_t>(bytes)));
-  // What an earlier attempt has left may be damaged, so a mismatch earns a fresh start.
-  for (int attempts = fs::exists(partial, error) ? 2 : 1; attempts > 0; --attempts) {
-    if (const Status got = continue_download(path, partial, bytes); !got)
-      return with_advice(got.error());
-    if (has_checksum(partial, checksum)) {
-      if (::fdatasync(Descriptor::for_writing(partial, 0, 0).number()) == 0)
-        fs::rename(partial, target, error);
-      if (fs::exists(target, error)) return {};
-      return Error{ErrorKind::io,
-                   "cannot store it in " + folder().string() + "; is the disk full?"};
-    }
-    fs::remove(partial, error);
-  }
-  return Error{ErrorKind::corrupt, "the download does not match its checksum; repeat the command"};
+  HYPS_CHECK(download_verified(path, bytes, blob));
+  return link_or_copy(blob, target) ? Status() : no_space(target, bytes);
 }
 
 }  // namespace hyps::cli

@@ -11,8 +11,8 @@ namespace hyps::cli {
 
 class Repository {
  public:
-  // `name` is OWNER/NAME. It asks the server which commit the revision is, and falls back to the
-  // cached reply without a network. It follows HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE.
+  // `name` is OWNER/NAME. It asks the server which commit the revision is, and falls back to its
+  // own cache or that of Hugging Face's libraries.
   static Result<Repository> open(const std::string& name, const std::string& revision);
 
   [[nodiscard]] const std::string& commit() const { return commit_; }
@@ -26,6 +26,7 @@ class Repository {
 
  private:
   Status read_listing(const std::string& json);
+  bool read_library_cache(const std::string& revision);
   [[nodiscard]] Status download(const std::string& file) const;
 
   std::string name_, commit_, licence_;

@@ -27,6 +27,7 @@
 #include "services/cli/models/other_size.hpp"
 #include "services/cli/models/sent_shape.hpp"
 #include "services/cli/models/size_inputs.hpp"
+#include "services/cli/models/text_encoder.hpp"
 
 namespace hyps::cli {
 
@@ -131,7 +132,8 @@ Status read_option_keys(Model& model) {
 }
 
 // The network is built for one shape, so nothing remains to be said about its input.
-Status build_from_safetensors(Model& model) {
+Status build_from_safetensors(const ModelSource& source, const std::vector<std::string>& classes,
+                              Model& model) {
   const onnx::GivenInputs given = std::exchange(model.given, {});
   if (!given.constants.empty() || given.shapes.size() > given.shapes.count("pixel_values"))
     return invalid("its only input is the image, pixel_values; give --input only a shape");
@@ -143,7 +145,10 @@ Status build_from_safetensors(Model& model) {
   cnn::Shape shape = given.shapes.empty() ? given.shape : given.shapes.begin()->second;
   if (shape.empty())
     shape = model.transformers.shape_of({.name = "", .shape = {1, 3, -1, -1}}).value_or(shape);
-  HYPS_TRY(model.file, convert(model.file.parent_path(), shape));
+  HYPS_TRY(model.file, convert(source, shape, classes));
+  if (classes.empty()) return {};
+  model.transformers.task = {{"task", "classify"}, {"probability", "sigmoid"}};
+  model.transformers.labels = fmt::format("{}\n", fmt::join(classes, "\n"));
   return {};
 }
 
@@ -196,8 +201,11 @@ Result<Model> load_network(const ModelFiles& files) {
   if (const Status read = read_option_keys(model); !read)
     return read.error().about(model.yaml_path);
   model.transformers = read_transformers_files(model.file);
+  HYPS_TRY(const auto classes, parse_classes(files.classes));
+  if (!classes.empty() && !source.has_safetensors)
+    return invalid("--classes needs SigLIP's safetensors; to name other classes, use --labels");
   if (source.has_safetensors) {
-    if (const Status built = build_from_safetensors(model); !built)
+    if (const Status built = build_from_safetensors(source, classes, model); !built)
       return built.error().about(files.model);
   }
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));

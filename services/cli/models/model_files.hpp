@@ -31,6 +31,7 @@ struct ModelFiles {
   bool as_sent = false;             // what an input's shape leaves open is as in what to run on
   bool is_fast = false;      // JPEGs may be decoded at a reduced size, and all levels are rounded.
   bool widens_int8 = false;  // The plans that releases before 0.5.0 have stored are for that graph.
+  std::string classes;       // Their names, separated by commas.
 
   // Every file that loading the model may read, in addition to `more`.
   [[nodiscard]] std::vector<std::string> paths(std::vector<std::string> more = {}) const;

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <regex>
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
@@ -12,6 +13,7 @@
 #include "services/cli/models/conversion.hpp"
 #include "services/cli/models/hugging_face.hpp"
 #include "services/cli/models/model_files.hpp"
+#include "services/cli/models/text_encoder.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -43,7 +45,7 @@ std::string safetensors_among(const std::set<std::string>& files) {
 }
 
 // Prefers the usual ONNX file to the safetensors, and those to a variant such as model_q4.onnx.
-Result<std::string> choose_file(const std::set<std::string>& files, const std::string& origin) {
+Result<std::string> choose_file(const std::set<std::string>& files) {
   const std::string safetensors = safetensors_among(files);
   if (files.contains(kAdapterFile)) {
     return invalid(fmt::format(
@@ -72,11 +74,37 @@ Result<std::string> choose_file(const std::set<std::string>& files, const std::s
   }
   if (!files.contains(kConfigFile))
     return invalid("it has neither an ONNX file, nor config.json with model.safetensors");
-  return with_export_advice(
-      {ErrorKind::unsupported,
-       "it has no model.safetensors, and hyps never loads PyTorch's pickles, because they can run "
-       "code. If a pull request on Hugging Face adds that file, append @refs/pr/NUMBER"},
-      origin);
+  return Error{
+      ErrorKind::unsupported,
+      "it has no model.safetensors, and hyps never loads PyTorch's pickles, because they can run "
+      "code. If a pull request on Hugging Face adds that file, append @refs/pr/NUMBER"};
+}
+
+Error with_advice_for(const Error& error, const std::string& origin, const fs::path& folder) {
+  const auto config = read_config(folder);
+  return with_export_advice(error, origin, config ? *config : "");
+}
+
+// Returns "" unless a training has saved its steps in this folder.
+std::string latest_checkpoint(const std::set<std::string>& files) {
+  std::string latest;
+  for (const std::string& file : files) {
+    if (file.starts_with("checkpoint-") && file.size() >= latest.size()) latest = file;
+  }
+  return latest;
+}
+
+// People paste a model's address, or its name as other programs write it.
+Error no_such_model(const std::string& model) {
+  static const std::regex kName(
+      R"((?:(?:https?://)?(?:huggingface|hf)\.co/|hf[-_]hub:)?(\w[\w.-]*/\w[\w.-]*)(?:/(?:tree|blob)/.*|/)?)");
+  constexpr std::size_t kMaxLength = 300;
+  std::smatch name;
+  const bool is_name = model.size() <= kMaxLength && !model.ends_with(".onnx") &&
+                       std::regex_match(model, name, kName);
+  return {ErrorKind::not_found,
+          fmt::format("there is no file '{}'{}", model,
+                      is_name ? "; for the model on Hugging Face, write hf:" + name.str(1) : "")};
 }
 
 std::set<std::string> files_in(const fs::path& folder) {
@@ -104,7 +132,13 @@ ModelSource source_in(const fs::path& folder, const std::string& file) {
 // loses the files' times.
 Result<ModelSource> find_in_folder(const fs::path& folder) {
   const std::set<std::string> files = files_in(folder);
-  HYPS_TRY(const std::string file, choose_file(files, folder));
+  const auto chosen = choose_file(files);
+  if (const std::string latest = latest_checkpoint(files); !chosen && !latest.empty()) {
+    return invalid("this is a training's folder; name one of its checkpoints, such as " +
+                   (folder / latest).string());
+  }
+  if (!chosen) return with_advice_for(chosen.error(), folder, folder);
+  const std::string& file = *chosen;
   const std::string weights =
       weights_among(files, {kWeightsFile, kWeightsIndex, "pytorch_model.bin"});
   if (is_safetensors(file) || weights.empty()) return source_in(folder, file);
@@ -132,11 +166,12 @@ Status add_imagenet_labels(const fs::path& folder, const std::string& config) {
 Status fetch_safetensors(const Repository& repository, const std::string& name) {
   HYPS_TRY(const std::string config, read_config(repository.folder()));
   if (const Status known = pretrained::check_architecture(config); !known)
-    return with_export_advice(known.error(), name);
+    return with_export_advice(known.error(), name, config);
   HYPS_CHECK(
       repository.fetch(repository.files().contains(kWeightsFile) ? kWeightsFile : kWeightsIndex));
   HYPS_TRY(const auto files, weight_files_in(repository.folder()));
   for (const std::string& file : files) HYPS_CHECK(repository.fetch(file));
+  if (repository.files().contains(kTokenizerFile)) HYPS_CHECK(repository.fetch(kTokenizerFile));
   if (const Status added = add_imagenet_labels(repository.folder(), config); !added)
     fmt::print(stderr, "the classes have no names: {}\n", added.error().message);
   return {};
@@ -151,10 +186,12 @@ Status fetch_export(const Repository& repository, const fs::path& file) {
 
 // The library loads the safetensors, so hyps takes an export only if it cannot build the network.
 Result<std::string> choose_in_repository(const Repository& repository, const std::string& name) {
-  HYPS_TRY(const std::string file, choose_file(repository.files(), name));
+  if (repository.files().contains(kConfigFile)) HYPS_CHECK(repository.fetch(kConfigFile));
+  const auto chosen = choose_file(repository.files());
+  if (!chosen) return with_advice_for(chosen.error(), name, repository.folder());
+  const std::string& file = *chosen;
   const std::string safetensors = safetensors_among(repository.files());
   if (safetensors.empty() || file == safetensors) return file;
-  HYPS_CHECK(repository.fetch(kConfigFile));
   HYPS_TRY(const std::string config, read_config(repository.folder()));
   if (!pretrained::check_architecture(config)) {
     fmt::print(stderr, "using the export {}, because hyps cannot build this network from {}\n",
@@ -188,6 +225,7 @@ Result<ModelSource> find_in_repository(const std::string& reference) {
   HYPS_CHECK(repository.keep_for_offline_use());
   ModelSource source = source_in(repository.folder(), file, name.substr(name.find('/') + 1));
   source.commit = repository.commit();
+  source.repository = name;
   return source;
 }
 
@@ -201,7 +239,8 @@ bool names_repository(const std::string& model) {
 bool holds_model(const fs::path& folder) {
   const std::set<std::string> files = files_in(folder);
   return !files.contains("plan.json") && std::ranges::any_of(files, [](const std::string& file) {
-    return file == kConfigFile || file == kAdapterFile || file.ends_with(".onnx");
+    return file == kConfigFile || file == kAdapterFile || file.ends_with(".onnx") ||
+           file.starts_with("checkpoint-");
   });
 }
 
@@ -210,6 +249,8 @@ Result<ModelSource> find_model(const std::string& model) {
   if (downloaded.contains(model)) return downloaded.at(model);
   std::error_code error;
   const bool is_remote = names_repository(model);
+  if (!is_remote && fs::symlink_status(model, error).type() == fs::file_type::not_found)
+    return no_such_model(model);
   if (!is_remote && !fs::is_directory(model, error)) {
     const fs::path folder = fs::absolute(model, error).parent_path();
     const std::string file = fs::path(model).filename();

@@ -14,6 +14,7 @@ struct ModelSource {
   std::filesystem::path file;
   bool has_safetensors = false;
   std::string commit = {};  // Only a model from Hugging Face has one.
+  std::string repository = {};
 };
 
 bool names_repository(const std::string& model);

@@ -48,6 +48,14 @@ bool ResultFile::is_json_lines(const std::string& path) {
   return lower_case(path).ends_with(".jsonl") || lower_case(path).ends_with(".ndjson");
 }
 
+std::string ResultFile::key_ending(const Blob& data) {
+  return fmt::format("{:08x}", short_digest(checksum_of(data.bytes())));
+}
+
+std::string_view ResultFile::photo_part(std::string_view key) {
+  return key.substr(0, key.find('-', key.find('-') + 1));
+}
+
 Result<ResultFile> ResultFile::open(const std::string& path, const std::string& settings) {
   ResultFile saved;
   saved.path_ = path;

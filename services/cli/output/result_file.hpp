@@ -20,6 +20,10 @@ class ResultFile {
   static Result<ResultFile> open(const std::string& path, const std::string& settings);
   static bool is_csv(const std::string& path);
   static bool is_json_lines(const std::string& path);
+  // How the key of a row for these bytes ends.
+  static std::string key_ending(const Blob& data);
+  // The part of a key that all rows of one photo share.
+  static std::string_view photo_part(std::string_view key);
 
   // Whether the image has a row, and still its size and time. Call it for all images before the
   // first claim().
