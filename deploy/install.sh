@@ -75,7 +75,7 @@ test=(
   python3-yaml python3-zmq mypy flake8 man-db prometheus
   clang-tidy-22 libclang-rt-22-dev shellcheck qemu-user-static binfmt-support arch-test
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2
-  etcd-server keepalived strace e2fsprogs python3-venv zstd
+  etcd-server keepalived strace e2fsprogs python3-venv zstd time
   ansible-core ansible-lint openssh-client dpkg-dev gnupg gpgv
   "${test_versioned[@]}"
 )

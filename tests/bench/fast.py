@@ -1,6 +1,6 @@
 """Measures --fast on trained networks, and prints a table (README.md, "int8").
 
-    python3 tests/bench/fast.py speed|accuracy FOLDER
+    python3 tests/bench/fast.py speed|float|accuracy FOLDER
 
 FOLDER keeps the networks between runs, where instructions.sh can trace them. This needs the Python
 packages onnx, onnxruntime and openvino, and `write_int8` beside `hyps`.
@@ -31,6 +31,10 @@ ASSETS = Path(os.environ["HYPS_ASSETS"])
 PHOTOS = sorted((ASSETS / "coco").glob("*.jpg"))
 HALVES = PHOTOS[:len(PHOTOS) // 2], PHOTOS[len(PHOTOS) // 2:]
 NETWORKS = {"ViT-B": ["hf:google/vit-base-patch16-224"], "DINOv2": ["hf:facebook/dinov2-small"],
+            "SigLIP": ["hf:google/siglip-base-patch16-224"],
+            "MobileNetV3": ["hf:timm/mobilenetv3_small_100.lamb_in1k"],
+            "EfficientNet": ["hf:timm/efficientnet_b0.ra_in1k"],
+            "ConvNeXt": ["hf:timm/convnext_atto.d2_in1k"],
             "ResNet-50": ["hf:microsoft/resnet-50"],
             "DETR": ["hf:facebook/detr-resnet-50", "--input", "1x3x480x864"],
             "YOLOX-nano": [ASSETS / "detectors/yolox_nano.onnx"]}
@@ -100,7 +104,7 @@ def peers_file(name):
     return file
 
 
-def peers_of(name):
+def peers_of(name, is_float):
     import onnxruntime
     sys.modules["openvino_telemetry"] = None  # Otherwise importing OpenVINO reports to its makers.
     import openvino
@@ -111,16 +115,17 @@ def peers_of(name):
 
     options = onnxruntime.SessionOptions()
     options.intra_op_num_threads = 1
-    session = onnxruntime.InferenceSession(peers_file(name), options)
+    file = (float_file if is_float else peers_file)(name)
+    session = onnxruntime.InferenceSession(file, options)
     peers = {"ONNX Runtime": lambda inputs: session.run(None, inputs),
-             "OpenVINO": in_openvino(peers_file(name), "f32")}
-    if "BF16" in openvino.Core().get_property("CPU", "OPTIMIZATION_CAPABILITIES"):
+             "OpenVINO": in_openvino(file, "f32")}
+    if not is_float and "BF16" in openvino.Core().get_property("CPU", "OPTIMIZATION_CAPABILITIES"):
         peers["OpenVINO, int8 and bf16"] = in_openvino(peers_file(name), "bf16")
         peers["OpenVINO, bf16"] = in_openvino(float_file(name), "bf16")
     return peers
 
 
-def speed(names, rounds):
+def speed(names, rounds, has_float_peers):
     """Each figure is the least of all runs, which suffers least from a shared machine."""
     cpus = os.sched_getaffinity(0)
     print_row("ms on one thread", "fp32", "--fast", "With --calibrate", "Fastest peer", "Its name")
@@ -129,9 +134,10 @@ def speed(names, rounds):
         files = [float_file(name), int8_file(name, "")]
         if name in CONVOLUTIONAL:
             files.append(int8_file(name, "_calibrated", "--calibrate", folder_of("0", HALVES[0])))
-        peers, inputs = peers_of(name), noise_for(files[0])
+        peers, inputs = peers_of(name, has_float_peers), noise_for(files[0])
         times = defaultdict(list)
-        runs = 40 if name == "ResNet-50" else 6  # Each turn should last half a second.
+        # Each turn should last half a second.
+        runs = 6 if name in ("ViT-B", "DINOv2", "SigLIP", "DETR") else 40
         for cpu in itertools.islice(itertools.cycle(cpus), rounds):
             os.sched_setaffinity(0, [cpu])  # A virtual machine's processors differ in their load.
             for file in files:
@@ -219,15 +225,15 @@ def measure_accuracy(names):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("what", choices=["speed", "accuracy"])
+    parser.add_argument("what", choices=["speed", "float", "accuracy"])
     parser.add_argument("folder", type=Path)
     parser.add_argument("--only", nargs="+", choices=NETWORKS, default=NETWORKS)
     parser.add_argument("--rounds", type=int, default=4)
     options = parser.parse_args()
     options.folder.mkdir(parents=True, exist_ok=True)
     os.chdir(options.folder)
-    if options.what == "speed":
-        speed(options.only, options.rounds)
+    if options.what != "accuracy":
+        speed(options.only, options.rounds, has_float_peers=options.what == "float")
     else:
         measure_accuracy(options.only)
 

@@ -21,5 +21,5 @@ if [[ ! -f $HYPS_ASSETS/coco/boxes.tsv ]]; then
 fi
 # The exporter needs Transformers 4, so the current libraries get an environment of their own.
 python3 -m venv libraries
-libraries/bin/pip install --upgrade transformers timm onnxruntime opencv-python-headless
-libraries/bin/python -B "$root/tests/pretrained/trained.py"
+libraries/bin/pip install --upgrade transformers timm onnxruntime opencv-python-headless sentencepiece protobuf
+for script in trained sizes photo_search; do libraries/bin/python -B "$root/tests/pretrained/$script.py"; done

@@ -36,6 +36,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         hub, parts = self.server, self.path.split("/")[1:]
         hub.requests.append((self.command, self.path, self.headers["Range"]))
+        if hub.interruptions:
+            status, headers = hub.interruptions.pop()
+            return self.reply(status, b"<html>", **headers)
         if hub.token and self.headers["Authorization"] != f"Bearer {hub.token}":
             return self.reply(401)
         if parts[0] == "api":
@@ -43,6 +46,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             listing = {"sha": commit, "tags": ["license:mit"],
                        "siblings": [{"rfilename": name} for name in hub.files]}
             return self.reply(200, json.dumps(listing).encode()) if commit else self.reply(404)
+        if parts[0] == "cdn" and self.command == "HEAD":
+            return self.reply(403)  # A storage's address may be signed only for GET.
         if parts[0] == "cdn":
             content = hub.damage(hub.files["/".join(parts[1:])])
             begin = int(self.headers.get("Range", "bytes=0-")[6:-1]) if hub.has_ranges else 0
@@ -53,7 +58,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if name.endswith(".json"):
             digest = hashlib.sha1(b"blob %d\0" % len(content) + content).hexdigest()
             return self.reply(200, content, ETag=f'W/"{digest}"')
-        return self.reply(302, Location=f"/cdn/{name}", X_Linked_Size=len(content),
+        return self.reply(302, Location=f"/cdn/{name}", X_Linked_Size=hub.size or len(content),
                           X_Linked_Etag=f'"{hashlib.sha256(content).hexdigest()}"')
 
 
@@ -62,6 +67,7 @@ class Download(unittest.TestCase):
         hub = self.hub = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         hub.files, hub.requests, hub.main = files_of(VIT), [], MAIN
         hub.files["preprocessor_config.json"] = b'{"size": 16, "image_mean": 0, "image_std": 1}'
+        hub.interruptions, hub.size = [], None
         hub.token, hub.breaks_after, hub.has_ranges, hub.damage = None, None, True, bytes
         threading.Thread(target=hub.serve_forever, args=(0.05,)).start()
         self.addCleanup(hub.server_close)
@@ -96,6 +102,69 @@ class Download(unittest.TestCase):
         self.hub.server_close()
         self.assertIn("using the cached copy", self.inspect())
 
+    def test_a_web_filter_does_not_hide_the_cache(self):
+        self.inspect()
+        for status in 200, 403:
+            self.hub.interruptions = [(status, {})]
+            self.assertIn("using the cached copy", self.inspect())
+
+    def test_a_new_commit_reuses_the_weights_and_their_conversion(self):
+        self.inspect()
+        self.hub.main = OLDER
+        self.assertIn(OLDER, self.inspect())
+        self.assertEqual(len(self.downloads()), 1)
+        self.assertEqual(len(list(self.site.home.rglob("weights.bin"))), 1)
+
+    def test_the_libraries_cache_and_login_are_used(self):
+        library = self.site.home / ".cache/huggingface"
+        folder = library / "hub/models--me--tiny.v1"
+        for name in "refs", "blobs", f"snapshots/{OLDER}":
+            (folder / name).mkdir(parents=True)
+        (folder / "refs/main").write_text(OLDER)
+        for name, content in self.hub.files.items():
+            blob = f"blobs/{hashlib.sha256(content).hexdigest()}"
+            (folder / blob).write_bytes(content)
+            (folder / "snapshots" / OLDER / name).symlink_to("../../" + blob)
+        self.assertIn(OLDER, self.inspect(HF_HUB_OFFLINE="1"))
+        self.hub.token = "secret"
+        (library / "token").write_text("secret\n")
+        self.assertIn(MAIN, self.inspect())
+        self.assertEqual(self.downloads(), [])
+        self.inspect("hf:me/other", fails=True, HF_HUB_DISABLE_IMPLICIT_TOKEN="1")
+
+    def test_only_blobs_may_hold_a_snapshots_external_data(self):
+        for name in "blobs", "other":
+            (folder := self.site.home / name).mkdir()
+            onnx.save(onnx.load(SHAPES), str(folder / "model.onnx"), save_as_external_data=True,
+                      location="data")
+            (snapshot := self.site.home / f"to-{name}").mkdir()
+            for file in folder.iterdir():
+                (snapshot / file.name).symlink_to(file)
+        self.inspect("to-blobs")
+        self.assertIn("outside the model's folder", self.inspect("to-other", fails=True))
+
+    def test_a_refusal_names_its_cause(self):
+        for status, headers, words in (
+                (403, {"X_Error_Code": "GatedRepo"}, "accept its terms"),
+                (401, {"X_Error_Message": "Expired."}, "(Expired.); check the name, and that your"),
+                (429, {"Retry_After": 3600}, "rate limit")):
+            self.hub.interruptions = [(status, headers)]
+            self.assertIn(words, self.inspect(fails=True, HF_TOKEN="secret"))
+
+    def test_a_rate_limit_is_waited_out(self):
+        self.hub.interruptions = [(429, {"RateLimit": '"api";r=0;t=2'})]
+        self.assertIn("rate limit; trying again in 2 s", self.inspect())
+
+    def test_a_file_that_cannot_fit_is_not_downloaded(self):
+        self.hub.size = 1 << 60
+        self.assertIn("free; make room", self.inspect(fails=True))
+        self.assertEqual(self.downloads(), [])
+
+    def test_a_pasted_name_gets_the_right_form(self):
+        for prefix in "", "https://huggingface.co/", "hf.co/", "hf-hub:":
+            for command in "inspect", "run":
+                self.assertIn("write hf:me/tiny", self.said(command, prefix + "me/tiny", fails=True))
+
     def test_revisions_and_tokens(self):
         self.hub.token = "secret"
         self.assertIn("set HF_TOKEN", self.inspect(fails=True))
@@ -104,19 +173,25 @@ class Download(unittest.TestCase):
         for name in "hf:tiny", "hf:me/../tiny", "hf:me/tiny@../x", "hf:":
             self.assertIn("write hf:OWNER/NAME", self.inspect(name, fails=True))
 
-    def test_a_broken_download_continues(self):
-        for name, self.hub.has_ranges in ("hf:me/first", True), ("hf:me/second", False):
-            self.hub.requests.clear()
-            self.hub.breaks_after = 1000
-            self.assertIn("repeat the command", self.inspect(name, fails=True))
-            self.hub.breaks_after = None
-            self.inspect(name)
-            self.assertEqual(self.downloads()[1][1], "bytes=1000-")
-            self.assertEqual(len(self.downloads()), 2 if self.hub.has_ranges else 3)
+    def test_a_broken_download_continues_by_itself(self):
+        self.hub.breaks_after = 10000
+        self.inspect()
+        size = len(self.hub.files["model.safetensors"])
+        self.assertEqual([span for _, span in self.downloads()],
+                         [None, *(f"bytes={begin}-" for begin in range(10000, size, 10000))])
+
+    def test_a_download_without_progress_ends_and_the_next_command_starts_again(self):
+        self.hub.breaks_after, self.hub.has_ranges = 1000, False
+        self.assertIn("repeat the command", self.inspect(fails=True))
+        self.hub.breaks_after = None
+        self.hub.requests.clear()
+        self.inspect()
+        self.assertEqual([span for _, span in self.downloads()], ["bytes=1000-", None])
 
     def test_a_broken_update_leaves_the_offline_copy(self):
         self.inspect()
-        self.hub.main, self.hub.breaks_after = OLDER, 1000
+        self.hub.files |= files_of(VIT, dtype="F16")
+        self.hub.main, self.hub.damage = OLDER, lambda content: content[::-1]
         self.inspect(fails=True)
         self.assertIn(MAIN, self.inspect(HF_HUB_OFFLINE="1"))
 
@@ -136,7 +211,8 @@ class Download(unittest.TestCase):
 
     def test_an_unknown_architecture_is_refused_before_its_weights_are_downloaded(self):
         self.hub.files = files_of(VIT, architectures=["SwinModel"])
-        self.assertIn("optimum-cli export onnx --model me/tiny.v1", self.inspect(fails=True))
+        self.assertIn("optimum-cli export onnx --model me/tiny.v1 --task feature-extraction",
+                      self.inspect(fails=True))
         self.assertEqual(self.downloads(), [])
 
     def test_an_export_is_used_only_if_it_is_named_or_the_network_cannot_be_built(self):

@@ -57,6 +57,11 @@ def encoder(name: str) -> Pipeline:
     return lambda path: {"embedding": run(path).pooler_output[0].tolist()}
 
 
+def image_half(name: str) -> Pipeline:
+    run = transformers_network(name, "SiglipVisionModel")
+    return lambda path: {"embedding": run(path).pooler_output[0].tolist()}
+
+
 def detector(name: str) -> Pipeline:
     run = transformers_network(name, "AutoModelForObjectDetection")
 

@@ -15,6 +15,7 @@ from installation import ROOT, Installation  # noqa: E402
 
 CASES = json.loads(RECORDED.read_text())
 BAD_INPUT = 4
+POINTER = b"version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 1\n"
 
 
 class Networks(unittest.TestCase):
@@ -47,6 +48,12 @@ class Networks(unittest.TestCase):
     def test_weights_may_have_16_bits_and_several_files(self):
         self.check(CASES["vit"], dtype="F16")
         self.check(CASES["timm-resnet18"], dtype="BF16", shards=3)
+
+    def test_weights_may_be_saved_after_torch_compile(self):
+        case = CASES["vit"]
+        compiled = safetensors({"_orig_mod." + name: one for name, one in tensors_of(case).items()})
+        self.assertEqual(*(self.run_case(case, self.save(files_of(case) | more))["outputs"]
+                           for more in ({}, {"model.safetensors": compiled})))
 
     def test_a_changed_folder_is_converted_again(self):
         case = CASES["vit"]
@@ -108,6 +115,11 @@ class Networks(unittest.TestCase):
                 (files_of(CASES["timm-resnet18"], architecture="resnetblur18"), "resnetblur18"),
                 (files_of(CASES["timm-resnet18"], model_args={"act_layer": "gelu"}), "act_layer"),
                 ({"config.json": b"{}", "pytorch_model.bin": b""}, "never loads"),
+                (files_of(CASES["timm-convnext"], model_args={"use_grn": True}), "use_grn"),
+                (files_of(CASES["timm-mobilenetv3"], architecture="mobilenetv3_rw"), "local-dir:"),
+                (files_of(vit) | {"model.safetensors": POINTER}, "git lfs pull"),
+                ({"model.onnx": POINTER}, "git lfs pull"),
+                (dict.fromkeys(["checkpoint-900", "checkpoint-1000"], b""), "/checkpoint-1000"),
                 ({"saved_model.pb": b""}, "tf2onnx.convert --saved-model"),
                 ({"model.onnx": b"\x89HDF\r\n\x1a\n"}, "Keras"),
                 ({"model.onnx": b"\x1c\0\0\0TFL3"}, "TensorFlow Lite"),

@@ -33,6 +33,7 @@ class Model(NamedTuple):
 
 MODELS = {"microsoft/resnet-50": Model(libraries.classifier, "48M"),
           "timm/resnet18.a1_in1k": Model(libraries.timm_classifier, "24M"),
+          "timm/mobilenetv3_small_100.lamb_in1k": Model(libraries.timm_classifier, "8M"),
           "google/vit-base-patch16-224": Model(libraries.classifier, "128M"),
           "facebook/dinov2-small": Model(libraries.encoder, "32M"),
           DETR: Model(libraries.detector, "256M", DETR_IDS),

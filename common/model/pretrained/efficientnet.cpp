@@ -87,7 +87,8 @@ class InvertedResiduals {
       y = unit(at + convs[i], fmt::format("{}bn{}", at, i + 1), y, strides ? stride : 1);
       if (!projects) y = activate(fmt::format("{}act{}", at, i + 1), y, function);
     }
-    return stride == 1 && y.channels == x.channels ? b_.add(at + "sum", y, x) : y;
+    const bool may_skip = convs.size() > 1 || !is("mobilenet");
+    return may_skip && stride == 1 && y.channels == x.channels ? b_.add(at + "sum", y, x) : y;
   }
 
   const Source& s_;
