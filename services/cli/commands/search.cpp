@@ -51,6 +51,8 @@ Result<Index::Query> query_of_photo(const SearchOptions& options, const Index& i
   partition::Request request;
   request.model_name = model.name;
   request.threshold = {partition::Threshold::Unit::parameters, kPartParameters};
+  // The whole digest would read all weights at once.
+  request.model_digest.emplace().high = partition::structure_digest_of(model.graph);
   HYPS_TRY(const partition::Plan plan, partition::make_plan(model.graph, request));
   const auto engine = engine::make_onednn_engine(0);
   HYPS_TRY(const auto outputs, run_partitioned(model.graph, plan, input.tensors, *engine));

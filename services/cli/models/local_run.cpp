@@ -8,6 +8,7 @@
 
 #include "common/base/file.hpp"
 #include "common/cluster/protocol/refs.hpp"
+#include "common/model/engine/executor/weights.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/partition/regions.hpp"
@@ -98,6 +99,7 @@ Result<std::map<std::string, cnn::Tensor>> run_all(const cnn::Graph& graph,
     for (const cnn::Value& input : part.inputs) {
       if (kept == Kept::outputs && last_readers[input.name] == &part) tensors.erase(input.name);
     }
+    for (const auto& [name, weight] : piece.weights) engine::give_back(weight.data.bytes());
   }
   return tensors;
 }

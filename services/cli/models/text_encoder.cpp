@@ -1,11 +1,11 @@
 #include "services/cli/models/text_encoder.hpp"
 
 #include <fmt/format.h>
-#include <sys/mman.h>
 
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/model/engine/engine.hpp"
+#include "common/model/engine/executor/weights.hpp"
 #include "common/model/pretrained/text.hpp"
 #include "services/cli/models/conversion.hpp"
 #include "services/cli/models/tokenizer.hpp"
@@ -32,8 +32,7 @@ Result<cnn::Tensor> embed_texts(const std::filesystem::path& folder,
       value = std::move(outputs.front());
     }
     // The pages that this layer has read would otherwise count as the command's memory.
-    for (const Blob& file : weights)
-      (void)::madvise(const_cast<std::byte*>(file.data()), file.size(), MADV_DONTNEED);
+    for (const Blob& file : weights) engine::give_back(file.bytes());
     return {};
   };
   return pretrained::embed_tokens(*config, weights, tokens, run);
