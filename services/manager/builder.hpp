@@ -26,6 +26,7 @@ struct BuildOrder {
   std::filesystem::path profiles = {};  // folder with <worker>.json of those that were profiled
   protocol::ModelSpec spec = {};
   planning::Deployment deployment = {};
+  bool expects_stream = false;
 };
 
 struct BuildFailure {

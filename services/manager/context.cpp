@@ -17,6 +17,12 @@ bool is_voted(const ModelRecord& model) {
   return replication && replication->votes();
 }
 
+bool follows_load(const ModelRecord& model) {
+  const protocol::ModelSpec& spec = model.spec;
+  const bool may_be_copied = spec.replicas == 1 || is_voted(model);
+  return spec.objective.empty() && spec.plan_json.empty() && may_be_copied;
+}
+
 }  // namespace
 
 const partition::Plan* Context::plan_of(const ModelRecord& model) {
@@ -48,10 +54,13 @@ void Context::forget_removed_plans() {
 }
 
 std::string Context::objective_of(const ModelRecord& model) const {
-  const protocol::ModelSpec& spec = model.spec;
-  const bool may_be_copied = spec.replicas == 1 || is_voted(model);
-  const bool follows_load = spec.objective.empty() && spec.plan_json.empty() && may_be_copied;
-  return follows_load && hub.is_streaming(model.name) ? "throughput" : spec.first_objective();
+  const bool has_stream = follows_load(model) && hub.is_streaming(model.name);
+  return has_stream ? "throughput" : model.spec.first_objective();
+}
+
+bool Context::expects_stream(const ModelRecord& model) const {
+  return follows_load(model) && objective_of(model) == "latency" && hub.devices().size() > 1 &&
+         !model.spec.has_constraints();
 }
 
 planning::Deployment Context::deployment_of(const ModelRecord& model) const {

@@ -39,6 +39,8 @@ class Context {
   void forget_removed_plans();
   // The objective that was given or, by default, the one that the model's load calls for.
   [[nodiscard]] std::string objective_of(const protocol::ModelRecord& model) const;
+  // Whether the model has no stream now, but would get another plan for one.
+  [[nodiscard]] bool expects_stream(const protocol::ModelRecord& model) const;
   [[nodiscard]] planning::Deployment deployment_of(const protocol::ModelRecord& model) const;
   [[nodiscard]] planning::Policy policy_of(const protocol::ModelRecord& model,
                                            const partition::Plan& plan) const {

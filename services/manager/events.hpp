@@ -58,7 +58,8 @@ struct Publish {
 struct Running {  // what answers now, if it does
   std::string plan_json;
   std::vector<protocol::Route> routes;
-  bool has_more_devices = false;  // Workers have joined since the plan was made.
+  bool has_more_devices = false;        // Workers have joined since the plan was made.
+  std::string former_stream_json = {};  // The workers still have the files of this earlier plan.
 };
 struct PrepareModel {  // answered by Prepared or PrepareFailed
   WorkNumber work = 0;
@@ -73,6 +74,7 @@ struct PrepareModel {  // answered by Prepared or PrepareFailed
   std::vector<protocol::BundleRef> were = {};
   protocol::ModelSpec spec = {};
   planning::Deployment deployment = {};
+  bool expects_stream = false;  // The model has no stream now, but would adapt to one.
 };
 struct CancelPreparation {};
 using Log = runtime::LogLine;

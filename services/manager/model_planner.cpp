@@ -264,7 +264,8 @@ void ModelPlanner::prepare(Reason reason, WorkNumber work) {
                      .running = {},
                      .were = {},
                      .spec = model.spec,
-                     .deployment = c_.deployment_of(model)};
+                     .deployment = c_.deployment_of(model),
+                     .expects_stream = reason != Reason::repair && c_.expects_stream(model)};
   std::erase_if(order.files, is_reference);
   if (reason != Reason::deployment) order.were = model.bundles;
   if (reason != Reason::repair) {
@@ -272,9 +273,16 @@ void ModelPlanner::prepare(Reason reason, WorkNumber work) {
     objective_expires_at_ = Milliseconds::max();
   }
   if (reason == Reason::stall) stall_.tried = describe(devices);
+  if (reason == Reason::deployment) former_stream_json_.clear();
   if (replaces_plan(reason)) {
     order.wanted_plan_json.clear();
     order.running = {model.plan_json, model.routes, devices.size() > planned_devices_};
+    const partition::Plan* plan = c_.plan_of(model);
+    if (plan != nullptr && plan->objective == partition::Objective::throughput) {
+      former_stream_json_ = model.plan_json;
+    } else {
+      order.running.former_stream_json = former_stream_json_;
+    }
     c_.log(Log::Level::info, "model.reconsidered",
            {{"model", name_.text}, {"reason", name_of(reason)}});
   } else {
@@ -290,7 +298,11 @@ void ModelPlanner::on(const Prepared& event) {
   if (work == nullptr || work->work != event.work) return;
   c_.log(Log::Level::info, "model.planned", {{"model", name_.text}});
   if (work->reason != Reason::repair) planned_devices_ = work->devices.size();
-  if (work->reason == Reason::deployment) changes_.note_first_plan(work->devices, c_.now);
+  if (work->reason == Reason::deployment) {
+    changes_.note_first_plan(work->devices, c_.now);
+    if (objective_ == "latency")
+      objective_expires_at_ = c_.now + tuning::kFirstStreamInCalms * c_.config.calm;
+  }
   if (replaces_plan(work->reason)) changes_.note_evaluation(work->devices, c_.now);
   state_ = Offering{work->reason, work->source,
                     protocol::SetPlan{name_, work->source.files, event.plan_json, event.bundles},

@@ -119,6 +119,7 @@ class ModelPlanner {
   Stall stall_;
   std::string objective_;  // The objective of the latest preparation.
   Milliseconds objective_expires_at_ = Milliseconds::max();
+  std::string former_stream_json_;          // The deployment's latest plan for a stream.
   int refusals_ = 0;                        // How often the current stream was refused a new plan.
   std::size_t planned_devices_ = SIZE_MAX;  // How many the latest plan was made for, if known.
   DeviceChanges changes_;

@@ -30,6 +30,7 @@ void Placer::on_cluster_changed() {
 
 void Placer::reconcile() {
   std::erase_if(sent_, [this](const auto& entry) { return !c_.hub.has_plan(entry.first); });
+  std::erase_if(streams_, [this](const auto& entry) { return !c_.hub.has_model(entry.first); });
   if (!due_ || c_.now < *due_ || !knows_all_workers()) return;
   place_all();
   // An unchanged cluster would get the same routes, but their messages may have been lost.
@@ -73,7 +74,10 @@ void Placer::place_all() {
 
 void Placer::place(const ModelRecord& model, const partition::Plan& plan, const Usage& others) {
   const Routing current = current_routing(model);
-  Routing wanted = wanted_routing(model, plan, current.routes, others);
+  Routing wanted = wanted_routing(
+      model, plan, current.routes.empty() ? former_routes(model) : current.routes, others);
+  if (plan.objective == partition::Objective::throughput)
+    streams_[model.name] = {model.plan, wanted.routes};
   if (are_equivalent(wanted, current)) return;
   max_epoch_ = highest_epoch(wanted.routes);
   c_.log(wanted.problem.empty() ? Log::Level::info : Log::Level::warn, "model.placed",
@@ -133,6 +137,14 @@ Routing Placer::current_routing(const ModelRecord& model) const {
   const auto& [routing, at] = sent->second;
   const bool is_lost = c_.now - at >= tuning::kResendInterval && !are_equivalent(routing, shown);
   return is_lost ? shown : routing;
+}
+
+std::vector<Route> Placer::former_routes(const ModelRecord& model) {
+  const auto former = streams_.find(model.name);
+  if (former == streams_.end() || former->second.plan != model.plan) return {};
+  std::vector<Route> routes = former->second.routes;
+  for (Route& route : routes) route.epoch = ++max_epoch_;
+  return routes;
 }
 
 void Placer::Usage::add(const Usage& other, int times) {

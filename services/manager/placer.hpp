@@ -30,6 +30,10 @@ class Placer {
     Routing routing;
     Milliseconds at{0};
   };
+  struct StreamRoutes {
+    PlanId plan;
+    std::vector<protocol::Route> routes;
+  };
 
   [[nodiscard]] bool knows_all_workers() const;
   void place_all();
@@ -39,6 +43,8 @@ class Placer {
                                        const Usage& others) const;
   // What the hub has, or will have once the last message arrives.
   [[nodiscard]] Routing current_routing(const protocol::ModelRecord& model) const;
+  // Where a stream's plan ran before, which is where its weights are. They have new epochs.
+  [[nodiscard]] std::vector<protocol::Route> former_routes(const protocol::ModelRecord& model);
   [[nodiscard]] Usage usage_of(const protocol::ModelRecord& model,
                                const partition::Plan& plan) const;
   [[nodiscard]] std::vector<PartitionName> late_of(const protocol::ModelRecord& model) const;
@@ -46,6 +52,7 @@ class Placer {
 
   Context& c_;
   std::map<PlanId, Sent> sent_;
+  std::map<ModelName, StreamRoutes> streams_;  // Each model's latest.
   std::optional<Milliseconds> due_;
   Epoch max_epoch_ = 0;
 };

@@ -16,10 +16,12 @@
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/replicas.hpp"
+#include "common/plan/planning/stream.hpp"
 #include "common/plan/planning/wanted_replication.hpp"
 #include "common/plan/profile/node_times.hpp"
 #include "common/vision/image/placement.hpp"
 #include "services/manager/routes.hpp"
+#include "services/manager/tuning.hpp"
 
 namespace hyps::manager {
 
@@ -137,6 +139,46 @@ std::vector<planning::Device> devices_of(const cnn::Graph& graph, const BuildOrd
   return devices;
 }
 
+// The plan whose weights the workers have already packed, unless `plan` is clearly faster.
+partition::Plan or_former(partition::Plan plan, const BuildOrder& order,
+                          const std::vector<planning::Device>& devices) {
+  auto former = partition::plan_from_json(order.running.former_stream_json);
+  if (!former || former->objective != plan.objective ||
+      partition::network_decodes(*former) != partition::network_decodes(plan))
+    return plan;
+  const auto interval = [&](const partition::Plan& any) {
+    return planning::predict_interval_s(any, planning::place_alone(any, devices, order.deployment),
+                                        devices, {});
+  };
+  return interval(*former) <= interval(plan) * tuning::kWorthPreparedPlan ? *former : plan;
+}
+
+std::variant<partition::Plan, BuildFailure> evaluate(const cnn::Graph& graph, bool has_picture,
+                                                     const BuildOrder& order) {
+  const auto devices = devices_of(graph, order);
+  auto planned = plan_of(graph, order, devices);
+  auto* plan = std::get_if<partition::Plan>(&planned);
+  if (plan == nullptr) return planned;
+  if (!order.repairs) add_what_is_new(graph, has_picture, order, devices, *plan);
+  if (order.running.plan_json.empty()) return planned;
+  *plan = or_former(std::move(*plan), order, devices);
+  if (auto why = is_no_better(*plan, order, devices))
+    return BuildFailure{Cause::running, std::move(*why)};
+  // The same cuts with a better placement need a new ID, because routes would otherwise stay.
+  if (partition::to_json(*plan) == order.running.plan_json) ++plan->threshold.value;
+  return planned;
+}
+
+// A model that fits no worker starts with the stream's plan, and keeps one until another is clearly
+// faster for single images.
+bool may_need_stream_plan(const std::variant<partition::Plan, BuildFailure>& for_single_images,
+                          const Running& running) {
+  if (const auto* plan = std::get_if<partition::Plan>(&for_single_images))
+    return running.plan_json.empty() && !partition::is_fusable(*plan);
+  const auto kept = partition::plan_from_json(running.plan_json);
+  return kept && kept->objective == partition::Objective::throughput;
+}
+
 }  // namespace
 
 planning::Placement kept_placement(const partition::Plan& plan,
@@ -161,17 +203,16 @@ BuildFailure failure(const Error& error) {
 
 std::variant<partition::Plan, BuildFailure> choose_plan(const cnn::Graph& graph, bool has_picture,
                                                         const BuildOrder& order) {
-  const auto devices = devices_of(graph, order);
-  auto planned = plan_of(graph, order, devices);
-  auto* plan = std::get_if<partition::Plan>(&planned);
-  if (plan == nullptr) return planned;
-  if (!order.repairs) add_what_is_new(graph, has_picture, order, devices, *plan);
-  if (order.running.plan_json.empty()) return planned;
-  if (auto why = is_no_better(*plan, order, devices))
-    return BuildFailure{Cause::running, std::move(*why)};
-  // The same cuts with a better placement need a new ID, because routes would otherwise stay.
-  if (partition::to_json(*plan) == order.running.plan_json) ++plan->threshold.value;
-  return planned;
+  auto planned = evaluate(graph, has_picture, order);
+  if (!order.expects_stream || !may_need_stream_plan(planned, order.running)) return planned;
+  BuildOrder stream = order;
+  stream.wanted_objective = "throughput";
+  stream.deployment.serves_stream = true;
+  auto for_stream = evaluate(graph, has_picture, stream);
+  const auto* plan = std::get_if<partition::Plan>(&for_stream);
+  // If the network fits a worker, it was split only because that is clearly faster for one image.
+  const bool is_first = order.running.plan_json.empty();
+  return plan == nullptr || (is_first && partition::is_fusable(*plan)) ? planned : for_stream;
 }
 
 }  // namespace hyps::manager

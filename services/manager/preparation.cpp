@@ -291,7 +291,7 @@ void Preparation::run_builder() {
     const BuildResult result =
         build_({order_.model, folder_ / "model", folder_ / "bundles", order_.wanted_plan_json,
                 order_.wanted_objective, order_.devices, order_.repairs, order_.running, profiles_,
-                order_.spec, order_.deployment},
+                order_.spec, order_.deployment, order_.expects_stream},
                cancelled_);
     if (const auto* built = std::get_if<Built>(&result)) {
       const Status added = add_bundles(*built, folder_ / "bundles", done);

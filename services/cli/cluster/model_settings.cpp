@@ -86,7 +86,7 @@ SettingTable settings_of(CutOptions& cut) {
   return {
       Setting("objective", &cut.objective, "What to optimise: the latency of one image, "
               "throughput, memory per device, bytes transferred, or the number of devices "
-              "[latency; a deployed model switches to throughput under load]")
+              "[latency; a deployed model follows its load]")
           .one_of(partition::objective_names()),
       Setting("threshold", &cut.threshold,
               "Maximum parameters per device, such as 30M (HyPS Algorithm 1)"),

@@ -69,7 +69,8 @@ void ManagerNode::prepare(const manager::PrepareModel& order) {
                                             .devices = order.devices,
                                             .running = order.running,
                                             .spec = order.spec,
-                                            .deployment = order.deployment});
+                                            .deployment = order.deployment,
+                                            .expects_stream = order.expects_stream});
   if (const auto* failure = std::get_if<manager::BuildFailure>(&chosen))
     return step(manager::PrepareFailed{order.work, failure->cause, failure->message});
   const auto& plan = std::get<partition::Plan>(chosen);

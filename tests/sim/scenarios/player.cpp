@@ -7,6 +7,7 @@
 
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "common/model/zoo/zoo.hpp"
 #include "services/hub/api/worker_answers.hpp"
 #include "tests/sim/cluster/voter_process.hpp"
@@ -134,7 +135,11 @@ class Player {
     if (!hub_.alive()) start_services();
     const ModelName model(line.words.at(1));
     auto& graph = zoo[model.text];
-    if (!graph) graph = std::make_shared<cnn::Graph>(zoo::make(model.text, 1).value());
+    const std::string file = line.take("file");
+    if (!graph) {
+      graph = std::make_shared<cnn::Graph>(
+          (file.empty() ? zoo::make(model.text, 1) : onnx::load(file)).value());
+    }
     site_.graphs[model] = graph;
     protocol::ModelSpec spec{.objective = line.take("objective"),
                              .replicas = static_cast<int>(line.take("replicas", 1))};

@@ -13,7 +13,8 @@
 namespace hyps::sim {
 namespace {
 
-const auto kFolder = test::source_dir() / "tests/sim/scenarios/cases";
+const std::filesystem::path kFolder =
+    environment("HYPS_CASES", test::source_dir() / "tests/sim/scenarios/cases");
 constexpr std::string_view kDivider = "----\n";
 
 std::vector<std::string> scenario_names() {
