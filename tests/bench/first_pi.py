@@ -42,10 +42,12 @@ class Stream:
             for client in (Subscriber, Publisher))
 
     def cpu_ms(self):
-        return [1000 * cpu_seconds(self.site.processes[name]) for name in ("hub", "broker")]
+        hub, broker = (self.site.processes[name] for name in ("hub", "broker"))
+        loop_ns = Path(f"/proc/{hub.pid}/task/{hub.pid}/schedstat").read_text().split()[0]
+        return [1000 * cpu_seconds(hub), 1000 * cpu_seconds(broker), int(loop_ns) / 1e6]
 
     def measure(self, photos, count, in_flight=20):
-        """Returns the hub's and the broker's ms per image."""
+        """Returns the ms per image of the hub, the broker and the hub's event loop."""
         sent, outcomes = self.publisher.digests, self.subscriber.outcomes
         before = self.cpu_ms()
         for photo in itertools.islice(itertools.cycle(photos), count):
@@ -71,8 +73,8 @@ def main():
                         help="the programs to compare with")
     arguments = parser.parse_args()
     photos = read_photos()
-    print("| Model | Hub | Broker | Hub before | Broker before | Share | Target |\n"
-          + "|---" * 7 + "|")
+    print("| Model | Hub | Broker | Event loop | Hub before | Broker before | Event loop before "
+          "| Share | Without the event loop | Target |\n" + "|---" * 10 + "|")
     for name, (options, count, target) in CASES.items():
         if not name.startswith(arguments.only):
             continue
@@ -81,8 +83,9 @@ def main():
             rounds = [new.measure(photos, count) + old.measure(photos, count)
                       for _ in range(1 + arguments.rounds)][1:]
         times = " | ".join(f"{statistics.median(column):.2f}" for column in zip(*rounds))
-        share = statistics.median(sum(row[:2]) / sum(row[2:]) for row in rounds)
-        print(f"| {name} | {times} | {share:.2f} | {target} |", flush=True)
+        share, floor = (statistics.median((row[0] + row[1] - part * row[2]) / (row[3] + row[4])
+                                          for row in rounds) for part in (0, 1))
+        print(f"| {name} | {times} | {share:.2f} | {floor:.2f} | {target} |", flush=True)
 
 
 if __name__ == "__main__":

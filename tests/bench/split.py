@@ -42,6 +42,30 @@ def is_settled(cluster):
             and all(row["state"] == "loaded" for row in rows))
 
 
+def idle(cluster):
+    """Lasts until the manager has decided on the plan for single images, and that is loaded."""
+    begin = time.monotonic()
+    while not re.search(r"model\.(kept|succeeded)", (cluster.home / "log").read_text()):
+        assert time.monotonic() < begin + 600, "the manager did not consider single images"
+        time.sleep(1)
+    time.sleep(max(2, begin + 60 - time.monotonic()))
+
+
+def cached_bytes(cluster):
+    """Counts the workers' bundles and packed weights."""
+    sizes = {}
+    for file in cluster.home.glob("w*/**/*"):
+        with contextlib.suppress(OSError):
+            sizes[file.stat().st_ino] = file.stat().st_size
+    return sum(sizes.values())
+
+
+def time_of_reaching(rate, times, window):
+    """The first result from which the next `window` ones arrive at that rate."""
+    return next((when for index, when in enumerate(times[:-window])
+                 if rate_of(times[index:index + window + 1]) >= rate), times[-1])
+
+
 def take(results, seconds, count):
     end = time.monotonic() + seconds
     times = list(itertools.islice(results, count))
@@ -84,36 +108,39 @@ def predicted_mb(description):
 
 def measure(options, baseline, network, devices, memory, load):
     """Returns the cluster's, the baseline's and the predicted images/s, the MB per image and their
-    prediction, the seconds until the plan was ready, and the services' part of the first Pi.
-    Times are scaled to a Pi's."""
+    prediction, the seconds until 90 % of the rate, the services' part of the first Pi, and the MB
+    that the workers stored for the stream. Times are scaled to a Pi's."""
     in_flight = 1 if load == "one image" else 2 + 3 * devices
     with PiCluster() as cluster:
         cluster.start(devices, f"{memory}M", options.profile, CORES)
         cluster.deploy(*NETWORKS[network], *options.deploy,
                        *(["--replicas", 3] if load == "three replicas" else []))
+        if "--fast" not in options.deploy:  # That option has only the stream's plan.
+            idle(cluster)
         results = cluster.stream(photos(), in_flight)
-        begin = time.monotonic()
+        early, cached, begin = [], cached_bytes(cluster), time.monotonic()
         while in_flight > 1:
-            take(results, 4, 1)
+            early += take(results, 4, 1)
             if is_settled(cluster):
                 break
             assert time.monotonic() < begin + 1200, "the stream did not reach its plan"
-        ready_s = (time.monotonic() - begin) / cluster.slowdown
-        take(results, 0, in_flight + 1)
+        early += take(results, 0, in_flight + 1)
         while not baseline:
             assert next(results) < begin + 1200, "the baseline has no results"
         written, busy = cluster.written_bytes(), sum(cluster.service_seconds())
         times = take(results, options.seconds, 6)
         written = cluster.written_bytes() - written
         busy = (sum(cluster.service_seconds()) - busy) / (times[-1] - times[0])
+        cached = cached_bytes(cluster) - cached
         text = cluster.hyps("describe", "model", "net")
         print(text, cluster.hyps("get", "workers"),
               *re.findall(r".* model\.[a-z]+ .*", (cluster.home / "log").read_text()),
               sep="\n", file=sys.stderr, flush=True)
     rates = (rate_of(times), rate_of([when for when in baseline if times[0] <= when <= times[-1]]),
              float(re.search(r"under load: (\S+)", text)[1]))
+    ready_s = (time_of_reaching(0.9 * rates[0], early + times, in_flight) - begin) / cluster.slowdown
     row = (*(cluster.slowdown * rate for rate in rates), written / len(times) / 1e6,
-           predicted_mb(text), ready_s, busy / cluster.service_cores)
+           predicted_mb(text), ready_s, busy / cluster.service_cores, cached / 1e6)
     print("Measured:", *(f"{figure:.2f}" for figure in row), file=sys.stderr)
     return row
 
@@ -161,9 +188,9 @@ def main():
     os.chdir(os.environ["HYPS_NETWORKS"])
     options.profile = calibrated(options.profile)
     print_row(f"Profile {options.profile}", "Figure", "Target", "Images/s", "One device",
-              "Predicted", "MB per image", "Predicted MB", "Seconds to the plan",
-              "The services' part of the first Pi")
-    print_row(*["---"] * 10)
+              "Predicted", "MB per image", "Predicted MB", "Seconds to 90 %",
+              "The services' part of the first Pi", "MB loaded")
+    print_row(*["---"] * 11)
     for network, devices, memory, load, target in CASES:
         name = f"{network} on {devices} x {memory} MB, {load}"
         if not re.search(options.only, name):
@@ -171,15 +198,15 @@ def main():
         with one_device(options.profile, network) as baseline:
             rounds = [measure(options, baseline, network, devices, memory, load)
                       for _ in range(options.rounds)]
-        speedup, rate, alone, predicted, *written, ready_s, busy = median_low(
+        speedup, rate, alone, predicted, *written, ready_s, busy, loaded = median_low(
             (row[0] / row[1], *row) for row in rounds)
         if load == "one image":
             predicted = ready_s = "–"
-        print_row(name, speedup, target, rate, alone, predicted, *written, ready_s, busy)
+        print_row(name, speedup, target, rate, alone, predicted, *written, ready_s, busy, loaded)
     for name, figure, target in (("DETR, seconds to plan for latency", planning_seconds, 5),
                                  ("DETR, time over the faster peer's", time_over_peers, 0.95)):
         if re.search(options.only, name):
-            print_row(name, figure(), target, *["–"] * 7)
+            print_row(name, figure(), target, *["–"] * 8)
 
 
 if __name__ == "__main__":

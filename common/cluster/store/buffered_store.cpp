@@ -50,7 +50,7 @@ class BufferedStore final : public Store {
       const std::lock_guard lock(mutex_);
       is_stopping_ = true;
     }
-    changed_.notify_all();
+    queued_.notify_one();
     writer_.join();
   }
 
@@ -66,9 +66,9 @@ class BufferedStore final : public Store {
     queue_.emplace_back(batches.begin(), batches.end());
     queued_bytes_ += bytes;
     if (queue_.size() > 1) return {};
-    changed_.notify_all();
     Status status;
     caller_status_ = &status;
+    notify(lock, queued_);
     changed_.wait_for(lock, limits_.wait, [&] { return queue_.empty(); });
     caller_status_ = nullptr;
     return status;
@@ -132,6 +132,13 @@ class BufferedStore final : public Store {
   }
 
  private:
+  // A thread that wakes while the mutex is held would have to sleep and wake again.
+  static void notify(std::unique_lock<std::mutex>& lock, std::condition_variable& condition) {
+    lock.unlock();
+    condition.notify_all();
+    lock.lock();
+  }
+
   // Waits until the disk has taken every write that is queued now, or has refused one.
   Status drain() const {
     std::unique_lock lock(mutex_);
@@ -143,29 +150,30 @@ class BufferedStore final : public Store {
   void run() {
     std::unique_lock lock(mutex_);
     for (;;) {
-      changed_.wait(lock, [&] { return is_stopping_ || !queue_.empty(); });
+      queued_.wait(lock, [&] { return is_stopping_ || !queue_.empty(); });
       if (queue_.empty()) return;
       const std::span<const Batch> batches = queue_.front();
       lock.unlock();
       const Status status = disk_->write(batches);
       lock.lock();
       (caller_status_ != nullptr ? *caller_status_ : backlog_error_) = status;
-      changed_.notify_all();
-      if (backlog_error_.ok()) {
+      const bool is_done = backlog_error_.ok();
+      if (is_done) {
         queued_bytes_ -= buffered_size(batches);
         queue_.pop_front();
         ++completed_;
-      } else if (changed_.wait_for(lock, kRetryInterval, [&] { return is_stopping_; })) {
-        return;
       }
+      notify(lock, changed_);
+      if (!is_done && queued_.wait_for(lock, kRetryInterval, [&] { return is_stopping_; })) return;
     }
   }
 
   const std::shared_ptr<Store> disk_;
   const BufferLimits limits_;
   mutable std::mutex mutex_;
-  mutable std::condition_variable changed_;
-  std::deque<std::vector<Batch>> queue_;  // The front is being written.
+  mutable std::condition_variable changed_;  // The disk has taken or refused a write.
+  std::condition_variable queued_;           // Only the writer waits for this.
+  std::deque<std::vector<Batch>> queue_;     // The front is being written.
   std::size_t queued_bytes_ = 0;
   std::uint64_t completed_ = 0;
   Status* caller_status_ = nullptr;  // Set while write() waits for the front.

@@ -65,7 +65,8 @@ std::optional<Pieces> pieces_of(std::string_view header, Blob bytes) {
 std::optional<PackedValue> pack_value(std::string_view key, const Blob& value, Pieces pieces) {
   if (!key.starts_with(kCheckpointPrefix) || value.size() < kMinPackedBytes) return std::nullopt;
   if (pieces.empty()) {
-    // A sample shows cheaply that an image file does not shrink.
+    if (value.text().starts_with("\xff\xd8\xff")) return std::nullopt;  // It is a JPEG.
+    // A sample shows cheaply that another image file does not shrink.
     const std::size_t middle = value.size() / 2 / kSampleBytes * kSampleBytes;
     if (!shrinks(compress(value.slice(middle, kSampleBytes)), kSampleBytes)) return std::nullopt;
     pieces = compress(value);

@@ -322,7 +322,7 @@ void Shell::watch_mirrored_topics() {
 }
 
 void Shell::aside(const char* kind, std::function<Event()> work) {
-  aside_[kind] = std::jthread([this, work = std::move(work)] {
+  aside_[kind].run([this, work = std::move(work)] {
     // A sync that fails because the term has ended may have been committed, so no job is refused.
     host_.post([this, news = work()] { control_.is_over() ? host_.stop() : rounds_.take(news); });
   });

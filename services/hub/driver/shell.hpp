@@ -16,6 +16,7 @@
 #include "common/cluster/transport/pulse.hpp"
 #include "services/control/election.hpp"
 #include "services/control/node.hpp"
+#include "services/hub/driver/background_thread.hpp"
 #include "services/hub/driver/endpoint.hpp"
 #include "services/hub/driver/follower_links.hpp"
 #include "services/hub/driver/input_session.hpp"
@@ -85,8 +86,8 @@ class Shell {
   bool has_claimed_ = false;           // The broker has echoed claim_.
   std::string other_hub_;              // that is there instead of us
   std::unique_ptr<bus::Pulse> pulse_;  // its thread brings heartbeats
-  // The latest of each kind; they post to host_, so they go first.
-  std::map<std::string, std::jthread> aside_;
+  // One for each kind of work. They post to host_, so they go first.
+  std::map<std::string, BackgroundThread> aside_;
   Endpoint endpoint_;  // likewise
 };
 
