@@ -60,6 +60,7 @@ hyps_fuzz_target(record hyps_hub)
 hyps_fuzz_target(mjpeg hyps_image)
 hyps_fuzz_target(video hyps_video)
 hyps_fuzz_target(join hyps_cli)
+hyps_fuzz_target(index hyps_cli)
 hyps_fuzz_target(seal hyps_security fmt::fmt GTest::gmock)
 
 add_executable(fuzz_seeds seeds.cpp ../unit/image/format_files.cpp ../unit/image/pictures.cpp

@@ -302,6 +302,10 @@ void write_all(const fs::path& root) {
   processors.add(R"({"image_processor_type":"BitImageProcessor","size":{"shortest_edge":256}})");
   processors.add(R"({"size":{"max_height":8,"max_width":8},"do_pad":true,"pad_size":[8,8]})");
   processors.add(R"({"input_size":[3,8,8],"crop_pct":0.9,"crop_mode":"border","mean":[0.5]})");
+  Corpus indexes(root, "index");
+  indexes.add(R"({"key":"a-b-c","state":"done","embedding":[0.6,-0.8],"image":"a\u00e9.jpg"})"
+              "\n"
+              R"({"state": "done", "image": "b", "embedding": [1, 0], "revision": "r"})");
   add_forms({root, "form"});
   add_tensor_requests({root, "kserve"});
   add_actions({root, "action"});

@@ -69,6 +69,9 @@ TEST(Ingest, SaysWhatIsWrongWithThePayload) {
       problem("hello", no_proto),
       HasSubstr("5 bytes is not an image (JPEG, PNG, WebP, HEIC, TIFF, BMP, GIF, PNM; binary or "
                 "base64), a .npy or .npz file or an ONNX TensorProto (bad proto)"));
+  for (const char* text :
+       {"b'/9j/'", R"({"image": "b'/9j/'"})", "data:image/png;base64,b'/9j/'", "{'image': '/9j/'}"})
+    EXPECT_THAT(problem(text, no_proto), HasSubstr("Python's notation"));
   EXPECT_THAT(problem("\xff\xd8\xff", no_proto), HasSubstr("JPEG"));
   const cnn::Tensor small = cnn::Tensor::floats({1, 3}, {1, 2, 3});
   EXPECT_THAT(
