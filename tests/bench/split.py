@@ -138,9 +138,10 @@ def measure(options, baseline, network, devices, memory, load):
               sep="\n", file=sys.stderr, flush=True)
     rates = (rate_of(times), rate_of([when for when in baseline if times[0] <= when <= times[-1]]),
              float(re.search(r"under load: (\S+)", text)[1]))
-    ready_s = (time_of_reaching(0.9 * rates[0], early + times, in_flight) - begin) / cluster.slowdown
+    ready = time_of_reaching(0.9 * rates[0], early + times, in_flight)
     row = (*(cluster.slowdown * rate for rate in rates), written / len(times) / 1e6,
-           predicted_mb(text), ready_s, busy / cluster.service_cores, cached / 1e6)
+           predicted_mb(text), (ready - begin) / cluster.slowdown, busy / cluster.service_cores,
+           cached / 1e6)
     print("Measured:", *(f"{figure:.2f}" for figure in row), file=sys.stderr)
     return row
 

@@ -163,7 +163,7 @@ class Download(unittest.TestCase):
     def test_a_pasted_name_gets_the_right_form(self):
         for prefix in "", "https://huggingface.co/", "hf.co/", "hf-hub:":
             for command in "inspect", "run":
-                self.assertIn("write hf:me/tiny", self.said(command, prefix + "me/tiny", fails=True))
+                self.assertIn("write hf:me/a", self.said(command, prefix + "me/a", fails=True))
 
     def test_revisions_and_tokens(self):
         self.hub.token = "secret"
