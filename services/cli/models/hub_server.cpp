@@ -78,7 +78,7 @@ std::filesystem::path library_cache() {
   return environment("HF_HUB_CACHE", library_home() / "hub");
 }
 
-Result<http::Reply> ask_hub(http::Client::Call call) {
+Result<http::Reply> ask_server(http::Client::Call call) {
   std::string endpoint = environment("HF_ENDPOINT", "https://huggingface.co");
   if (endpoint.ends_with('/')) endpoint.pop_back();
   const std::string token = hub_token();

@@ -14,7 +14,7 @@ std::filesystem::path library_cache();
 
 // Makes one request. Each error says what the user can do, and its kind is disconnected if
 // repeating may help. A refusal is not_found, and a server that cannot resume gives unsupported.
-Result<http::Reply> ask_hub(http::Client::Call call);
+Result<http::Reply> ask_server(http::Client::Call call);
 
 // Repeats `attempt` while its error is disconnected, with growing pauses, and waits out a rate
 // limit. An attempt that raises `progress` does not count.

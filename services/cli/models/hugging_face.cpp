@@ -71,7 +71,7 @@ Result<http::Reply> continue_download(const std::string& path, const fs::path& f
     part.clear();
     return out.good();
   };
-  auto reply = ask_hub({.target = path, .resume_from = size, .on_body = save});
+  auto reply = ask_server({.target = path, .resume_from = size, .on_body = save});
   out.close();
   if (!out) {
     fs::remove(file, error);
@@ -199,7 +199,7 @@ Result<Repository> Repository::open(const std::string& name, const std::string& 
   const bool is_cached = is_listed || cached.read_library_cache(revision);
   if (is_hub_offline()) return is_cached ? Result(cached) : offline();
   const auto ask = [&] {
-    return ask_hub(
+    return ask_server(
         {.target = "api/models/" + name + "/revision/" + escaped, .max_reply_bytes = 16U << 20U});
   };
   const auto listing = is_cached ? ask() : with_retries(ask);
@@ -242,7 +242,9 @@ Status Repository::download(const std::string& file) const {
     return {};
   if (is_hub_offline()) return offline();
   const std::string path = name_ + "/resolve/" + commit_ + "/" + file;
-  const auto ask = [&] { return ask_hub({.method = http::Client::Method::head, .target = path}); };
+  const auto ask = [&] {
+    return ask_server({.method = http::Client::Method::head, .target = path});
+  };
   HYPS_TRY(http::Reply head, with_retries(ask));
   // A large file is redirected, and only the redirect's own headers then describe it.
   const auto header = [&all = head.headers](const char* linked, const char* own) {
