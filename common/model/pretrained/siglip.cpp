@@ -48,10 +48,11 @@ Map encode_patches(const Source& s) {
 }
 
 Map pool_by_attention(const Source& s, const Map& x) {
-  const std::string at = "head.attention.";
-  for (const std::string part : {"weight", "bias"}) {
-    s.weights.split(at + "in_proj_" + part,
-                    {at + "q_proj." + part, at + "k_proj." + part, at + "v_proj." + part});
+  for (const char* part : {"weight", "bias"}) {
+    const auto name = [part](const char* layer) {
+      return fmt::format("head.attention.{}{}", layer, part);
+    };
+    s.weights.split(name("in_proj_"), {name("q_proj."), name("k_proj."), name("v_proj.")});
   }
   const Map probe = s.builder.parameter("head.probe", {1, 1, x.channels});
   const Map y = siglip_attention(s, "head.attention", probe, x);
