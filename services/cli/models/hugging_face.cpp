@@ -11,6 +11,7 @@
 #include <regex>
 
 #include "common/base/cache_folder.hpp"
+#include "common/base/descriptor.hpp"
 #include "common/base/encoding.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
