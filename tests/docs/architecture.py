@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks docs/architecture.md and services/README.md against the code's functions and layers."""
+"""Checks the pages on the architecture against the code's functions and layers."""
 import collections
 import functools
 import re
@@ -8,6 +8,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "docs/architecture.md").read_text()
+LIBRARIES = (ROOT / "common/README.md").read_text()
 STEPS = (ROOT / "services/README.md").read_text()
 PATH = r"`((?:common|services|tests)/[\w/.]+)`"
 
@@ -18,7 +19,8 @@ def sources(folder):
 
 def layer_tables():
     """The folders of each table, and of each group of libraries, lowest first."""
-    sections = PAGE.split("## Layers")[1].split("\n## ")[0].split("\n### ")[1:]
+    sections = [section for page in (LIBRARIES, STEPS)
+                for section in page.split("## Layers")[1].split("\n## ")[0].split("\n### ")[1:]]
     groups = re.findall(PATH + r" \| (`.*?) \|", sections[0])
     return [re.findall(r"(?m)^\| " + PATH, section) for section in sections] + [
         [f"{group}/{name}" for name in re.findall(r"`(\w+)`", names)] for group, names in groups]
@@ -88,7 +90,7 @@ def is_reached(previous, step):
 
 class Architecture(unittest.TestCase):
     def test_paths_exist(self):
-        paths = re.findall(PATH, PAGE + STEPS)
+        paths = re.findall(PATH, PAGE + LIBRARIES + STEPS)
         self.assertEqual([p for p in paths if not (ROOT / p).exists()], [])
 
     def test_the_hub_readmes_name_files_that_exist(self):
@@ -136,7 +138,7 @@ class Architecture(unittest.TestCase):
         self.assertEqual(upward_includes(["services/cli", "services/gateway"]), [])
 
     def test_readers_cannot_change_the_state(self):
-        readers = re.findall(PATH + r" \|.*only reads the state", PAGE)
+        readers = re.findall(PATH + r" \|.*only reads the state", STEPS)
         self.assertEqual(len(readers), 2)
         for file in (file for folder in readers for file in sources(folder)):
             self.assertNotRegex(file.read_text(), r"(?<!const )\bState[&*]|const_cast", file)
