@@ -110,7 +110,7 @@ std::string job_text(const State& s, const JobRecord& job,
 
 std::string hour_text(const State& s) {
   std::vector<reply::Minute> minutes;
-  for (const auto& [age, counted] : s.finished.last_hour(s.now.steady)) {
+  for (const auto& [age, counted] : s.finished.recent().last_hour(s.now.steady)) {
     minutes.push_back({age, counted.done, counted.failed,
                        counted.done == 0 ? 0 : counted.latency_ms / counted.done,
                        counted.longest_ms});

@@ -66,7 +66,7 @@ reply::Overview overview_of(const Api& api) {
     std::ranges::move(jobs_reply(s, {"jobs", "", state, kRows}), std::back_inserter(all.jobs));
   all.incidents = api.incidents.latest(kRows);
   all.verdicts = reply::notable_verdicts(votes_reply(s).verdicts);
-  all.results_per_second = s.finished.last_seconds(s.now.steady);
+  all.results_per_second = s.finished.recent().last_seconds(s.now.steady);
   return all;
 }
 

@@ -166,6 +166,8 @@ void begin_jobs(JobPath& path, Restored& restored) {
   for (const JobRecord& job : restored.jobs) {
     s.jobs.skip_to(std::max(job.summary.sequence, job.summary.ended) + 1);
   }
+  if (!s.finished.recent().restore(restored.hour, s.now))
+    s.io.log(Log::Level::error, "record.damaged", {{"record", kHour}});
   s.jobs.lanes() = std::move(restored.lanes);
   for (const auto& [key, lane] : s.jobs.lanes()) s.jobs.skip_to(lane.last_sequence + 1);
   std::ranges::sort(restored.jobs, {}, [](const JobRecord& job) { return job.summary.sequence; });

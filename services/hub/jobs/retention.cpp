@@ -23,6 +23,7 @@ std::set<JobId> latest_of_each_source(const State& s) {
 constexpr std::int64_t kMinLimitForNotable = 500;  // A lower limit is kept exactly.
 
 struct Pruned {
+  Now now;
   FinishedJobs& finished;
   JobStore& store;
   std::set<JobId> spared;  // From the limits on counts, but not from those on age and size.
@@ -35,6 +36,9 @@ void drop_feature_maps_of(const Finished& job, Pruned& pruned) {
 
 void forget(const Finished& job, Pruned& pruned) {
   drop_feature_maps_of(job, pruned);
+  RecentResults& recent = pruned.finished.recent();
+  if (recent.depends_on(job.summary, job.since, pruned.now.steady))
+    pruned.store.save_hour(recent.take_record(pruned.now));
   pruned.store.delete_record(job.summary);
   pruned.finished.remove(job.summary.id);
 }
@@ -125,7 +129,7 @@ void drop_feature_maps(const State& s, Pruned& pruned) {
 
 void prune(const State& s, const std::set<JobId>& notable, FinishedJobs& finished,
            JobStore& store) {
-  Pruned pruned{finished, store, latest_of_each_source(s), notable};
+  Pruned pruned{s.now, finished, store, latest_of_each_source(s), notable};
   forget_above(s, JobState::done, s.config.keep_finished_jobs, pruned);
   forget_above(s, JobState::failed, s.config.keep_failed_jobs, pruned);
   forget_above(s, JobState::superseded, s.config.keep_finished_jobs, pruned);

@@ -6,16 +6,6 @@ namespace hyps::hub {
 
 namespace {
 
-constexpr std::int64_t kMinuteMs = 60'000;
-constexpr std::int64_t kMinutes = 60;
-constexpr std::int64_t kSeconds = 120;
-
-// A job of before the machine's start is in a negative one.
-std::int64_t minute_of(Milliseconds time) {
-  const std::int64_t ms = time.count();
-  return ms / kMinuteMs - (ms % kMinuteMs < 0 ? 1 : 0);
-}
-
 // The memory of the parts of a record that have no small bound.
 std::int64_t bytes_of(const JobRecord& job) {
   std::size_t bytes = job.answer.size() + job.summary.best.size();
@@ -29,7 +19,7 @@ void FinishedJobs::add(Finished job, bool is_announced, Milliseconds now) {
   const Kept::Place place{job.summary.ended, job.summary.id};
   Kept& kept = kept_.at(slot_of(job.summary.state));
   kept.jobs.insert(place);
-  count_minute(job, now);
+  recent_.add(job.summary, job.since, now);
   if (job.has_feature_maps) {
     kept.with_feature_maps.insert(place);
     bytes_ += job.feature_map_bytes;
@@ -91,40 +81,6 @@ std::vector<JobId> FinishedJobs::take_announced() {
     return true;
   });
   return announced;
-}
-
-void FinishedJobs::count_minute(const Finished& job, Milliseconds now) {
-  const std::int64_t oldest = minute_of(now) - kMinutes;
-  minutes_.erase(minutes_.begin(), minutes_.upper_bound(oldest));
-  const std::int64_t minute = minute_of(job.since);
-  if (minute <= oldest || job.summary.state == JobState::superseded) return;
-  Minute& counted = minutes_[minute];
-  if (job.summary.state == JobState::failed) {
-    ++counted.failed;
-    return;
-  }
-  ++counted.done;
-  ++seconds_[job.since.count() / 1000];
-  seconds_.erase(seconds_.begin(), seconds_.lower_bound(now.count() / 1000 - kSeconds));
-  counted.latency_ms += job.summary.latency_ms;
-  counted.longest_ms = std::max(counted.longest_ms, job.summary.latency_ms);
-}
-
-std::vector<std::pair<std::int64_t, Minute>> FinishedJobs::last_hour(Milliseconds now) const {
-  std::vector<std::pair<std::int64_t, Minute>> hour;
-  for (auto at = minutes_.upper_bound(minute_of(now) - kMinutes); at != minutes_.end(); ++at) {
-    hour.emplace_back(minute_of(now) - at->first, at->second);
-  }
-  return hour;
-}
-
-std::vector<int> FinishedJobs::last_seconds(Milliseconds now) const {
-  std::vector<int> counts;
-  for (std::int64_t age = kSeconds; age > 0; --age) {
-    const int* count = lookup(seconds_, now.count() / 1000 - age);
-    counts.push_back(count == nullptr ? 0 : *count);
-  }
-  return counts;
 }
 
 }  // namespace hyps::hub

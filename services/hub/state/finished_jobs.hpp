@@ -3,12 +3,12 @@
 #pragma once
 
 #include <array>
-#include <map>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "services/hub/state/job.hpp"
+#include "services/hub/state/recent_results.hpp"
 #include "services/hub/state/table.hpp"
 
 namespace hyps::hub {
@@ -35,13 +35,6 @@ struct Kept {
   std::set<Place> with_feature_maps;
 };
 
-struct Minute {  // what ended in it
-  std::int64_t done = 0;
-  std::int64_t failed = 0;
-  std::int64_t latency_ms = 0;  // of those done, together
-  std::int64_t longest_ms = 0;
-};
-
 class FinishedJobs : public Table<JobId, Finished> {
  public:
   [[nodiscard]] const Kept& kept(JobState outcome) const { return kept_.at(slot_of(outcome)); }
@@ -56,10 +49,8 @@ class FinishedJobs : public Table<JobId, Finished> {
   }
   // The jobs whose results the broker has not acknowledged.
   [[nodiscard]] const std::set<JobId>& unannounced() const { return unannounced_; }
-  // The last hour, oldest first. Each minute comes with its age in minutes.
-  [[nodiscard]] std::vector<std::pair<std::int64_t, Minute>> last_hour(Milliseconds now) const;
-  // The results in each of the last 120 whole seconds, oldest first.
-  [[nodiscard]] std::vector<int> last_seconds(Milliseconds now) const;
+  [[nodiscard]] const RecentResults& recent() const { return recent_; }
+  RecentResults& recent() { return recent_; }
 
   // Whether a job's record refers to this entry of the outbox.
   [[nodiscard]] bool needs_entry(std::int64_t number) const { return entries_.contains(number); }
@@ -89,14 +80,12 @@ class FinishedJobs : public Table<JobId, Finished> {
   static std::size_t slot_of(JobState outcome) {
     return static_cast<std::size_t>(outcome) - static_cast<std::size_t>(JobState::done);
   }
-  void count_minute(const Finished& job, Milliseconds now);
 
   std::array<Kept, 3> kept_;
   std::set<JobId> unannounced_;
   std::set<std::int64_t> entries_;
   std::int64_t last_orphaned_entry_ = 0;
-  std::map<std::int64_t, Minute> minutes_;  // On the steady clock.
-  std::map<std::int64_t, int> seconds_;
+  RecentResults recent_;
   std::int64_t bytes_ = 0;
   std::int64_t volatile_bytes_ = 0;
   std::set<Kept::Place> volatile_jobs_;

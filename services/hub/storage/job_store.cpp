@@ -345,6 +345,8 @@ void JobStore::delete_tensors(const JobSummary& job) {
   new_garbage_.tensors.insert(job.id);
 }
 
+void JobStore::save_hour(std::string record) { io_.put(kHour, Blob::of(std::move(record))); }
+
 void JobStore::delete_record(const JobSummary& job) {
   if (!job.is_durable) return;
   // Otherwise, the outbox deletes the result once its subscribers have it.

@@ -58,6 +58,7 @@ class JobStore : Rules {
 
   void mark_announced(const std::vector<JobId>& jobs);
   void delete_tensors(const JobSummary& job);
+  void save_hour(std::string record);  // That of RecentResults.
   void delete_record(const JobSummary& job);
   // Writes the records that have changed, and the deletions. It is called once in each round.
   void flush();

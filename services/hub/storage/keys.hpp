@@ -45,6 +45,7 @@ inline constexpr const char* kInputStreams = "I/";
 inline constexpr const char* kOutboxExtent = "outbox";
 inline constexpr const char* kSubscribers = "subscribers";
 inline constexpr const char* kIncidents = "incidents";
+inline constexpr const char* kHour = "hour";
 inline constexpr const char* kAlerts = "alerts";
 inline constexpr const char* kClaims = "claims";
 inline constexpr const char* kDevices = "devices";

@@ -180,6 +180,7 @@ Result<Restored> read_records(const Store& store) {
   HYPS_TRY(out.outbox, read_outbox_extent(store));
   if (const auto subscribers = store.get(kSubscribers)) out.subscribers = subscribers->text();
   if (const auto incidents = store.get(kIncidents)) out.incidents = incidents->text();
+  if (const auto hour = store.get(kHour)) out.hour = hour->text();
   if (const auto alerts = store.get(kAlerts)) out.alerts = alerts->text();
   if (const auto devices = store.get(kDevices)) out.devices = devices->text();
   HYPS_CHECK(store.scan_keys(kEventPictures, [&](std::string_view key) {

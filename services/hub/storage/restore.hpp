@@ -39,6 +39,7 @@ struct Restored {
   OutboxExtent outbox;
   std::string subscribers;
   std::string incidents;
+  std::string hour;
   std::string alerts;
   std::string devices;
   std::set<std::string> event_pictures;  // Their keys.

@@ -159,5 +159,27 @@ TEST_F(HubUserQueries, TheLastHourIsCountedByTheMinuteAndOutlivesTheHub) {
   EXPECT_TRUE(minutes().empty());
 }
 
+TEST_F(HubUserQueries, TheLastHourIncludesJobsThatAreNoLongerKept) {
+  const auto done = [&] {
+    int sum = 0;
+    const nlohmann::json hour = w.query("hour");
+    for (const auto& minute : hour["minutes"]) sum += minute.value("done", 0);
+    return sum;
+  };
+  w.config.keep_finished_jobs = 3;
+  for (int count = 2; count < 20; ++count) {
+    if (count % 5 == 2) {
+      w.crash_hub();
+      w.start_hub();
+      w.pass(2000);
+      EXPECT_EQ(done(), count - 1);
+    }
+    w.infer("later" + std::to_string(count));
+    w.settle();
+    w.pass(10'000);
+    ASSERT_EQ(done(), count);
+  }
+}
+
 }  // namespace
 }  // namespace hyps::hub
