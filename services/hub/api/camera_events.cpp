@@ -13,6 +13,7 @@
 #include "common/cluster/protocol/file_parts.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/home_assistant/messages.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -339,9 +340,14 @@ void CameraEvents::read_picture(const std::string& id, const Replier& reply) con
 }
 
 void CameraEvents::read_scene(const std::string& camera, const Replier& reply) const {
-  io_.read(kScenes + camera, [reply](const Result<Blob>& scene) {
+  parse_restored();
+  // A camera that was removed and added again must not repeat the numbers of its stored visits.
+  const TrackId highest = index_.highest_track(camera);
+  const std::string empty =
+      highest == 0 ? "" : to_json_text(SceneSnapshot{.next_track = highest + 1});
+  io_.read(kScenes + camera, [reply, empty](const Result<Blob>& scene) {
     if (!scene && scene.error().kind == ErrorKind::io) return reply(scene.error());
-    reply(dump({{"scene", scene ? scene->text() : ""}}));
+    reply(dump({{"scene", scene ? scene->text() : empty}}));
   });
 }
 

@@ -17,9 +17,9 @@ constexpr std::size_t kMaxStoredEvents = 10'000;
 // The rest of 200 MB is for the log, and for deleted values that the store has yet to compact.
 constexpr std::int64_t kMaxStoredPictureBytes = 90'000'000;
 
-// After a longer absence, a track's number may belong to a camera that was added again.
+// After a longer absence, a track's number may have been given to another object.
 constexpr std::int64_t kMaxAbsenceMs = 600'000;
-constexpr std::size_t kMaxEventsOfVisit = 20;
+constexpr std::size_t kMaxListedEvents = 20;  // Of each visit, unless it is asked for alone.
 
 CameraEvent::Kind kind_in(const nlohmann::json& json) {
   using enum CameraEvent::Kind;
@@ -169,6 +169,14 @@ bool EventIndex::has_camera(const std::string& camera) const {
   return std::ranges::find(entries_, camera, &Entry::camera) != entries_.end();
 }
 
+TrackId EventIndex::highest_track(const std::string& camera) const {
+  TrackId highest = 0;
+  for (const Entry& entry : entries_) {
+    if (entry.camera == camera) highest = std::max(highest, entry.track);
+  }
+  return highest;
+}
+
 std::set<std::string> EventIndex::label_names() const {
   std::set<std::string> names;
   for (const auto& [label, count] : labels_) names.merge(names_for(label));
@@ -204,10 +212,7 @@ std::string EventIndex::visits(const Question& question, bool shows_pictures) co
   }
   for (const Entry& entry : entries_) {
     const auto visit = chosen.find(entry.visit);
-    if (visit == chosen.end()) continue;
-    std::vector<const Entry*>& events = visit->second;
-    if (events.size() == kMaxEventsOfVisit) events.erase(events.begin() + kMaxEventsOfVisit / 2);
-    events.push_back(&entry);
+    if (visit != chosen.end()) visit->second.push_back(&entry);
   }
   JsonText reply;
   reply.open('{').key("visits").open('[');
@@ -216,8 +221,14 @@ std::string EventIndex::visits(const Question& question, bool shows_pictures) co
   for (std::size_t count = 0;
        visit != chosen.end() && count < question.most && bytes < kMaxPageBytes / 2;
        ++visit, ++count) {
-    reply.open('{').key("sequence").add(visit->first).key("events").open('[');
-    for (const Entry* entry : visit->second) {
+    reply.open('{').key("sequence").add(visit->first);
+    std::vector<const Entry*>& events = visit->second;
+    if (question.most > 1 && events.size() > kMaxListedEvents) {
+      reply.key("omitted").add(events.size() - kMaxListedEvents);
+      events.erase(events.begin() + kMaxListedEvents / 2, events.end() - kMaxListedEvents / 2);
+    }
+    reply.key("events").open('[');
+    for (const Entry* entry : events) {
       reply.raw(public_text(*entry, shows_pictures));
       bytes += entry->record.size();
     }

@@ -62,6 +62,7 @@ class EventIndex {
   [[nodiscard]] bool contains(const std::string& id) const { return ids_.contains(id); }
   [[nodiscard]] const Entry* find(const std::string& id) const;
   [[nodiscard]] bool has_camera(const std::string& camera) const;
+  [[nodiscard]] TrackId highest_track(const std::string& camera) const;  // It is 0 without any.
   // The names that choose any stored event, in lower case.
   [[nodiscard]] std::set<std::string> label_names() const;
   // The reply to the query `events`. It has at least one event if any matches.

@@ -3,6 +3,7 @@
 
 #include "common/api/settings/camera.hpp"
 #include "common/base/json.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
@@ -128,6 +129,24 @@ TEST_F(EventHistory, AVisitHasAllEventsOfItsObject) {
   EXPECT_THAT(visits({{"label", "Car"}, {"since_unix_ms", 5000}}), ElementsAre("26"));
   EXPECT_THAT(visits({{"state", "rejected"}}), ElementsAre("4"));
   EXPECT_THAT(ids({{"label", "car, person"}}), ElementsAre(6, 5, 3, 2, 1));
+}
+
+TEST_F(EventHistory, AListShortensALongVisitThatIsWholeOnItsOwn) {
+  for (int id = 1; id <= 25; ++id) put({sighting(id, id == 1 ? "enter" : "cross", 1, 1000)});
+  const json listed = ask({{"what", "visits"}})["visits"][0];
+  EXPECT_EQ(listed["events"].size(), 20U);
+  EXPECT_EQ(listed["omitted"], 5);
+  EXPECT_EQ(ask({{"what", "visits"}, {"most", 1}})["visits"][0]["events"].size(), 25U);
+}
+
+TEST_F(EventHistory, ACameraThatIsAddedAgainRepeatsNoTrackNumber) {
+  w.request(protocol::PutRecord{1, "camera/door", "{}"});
+  put({sighting(1, "enter", 7, 1000), sighting(2, "enter", 2, 2000)}, "a scene");
+  w.request(protocol::PutRecord{1, "camera/door", ""});
+  const auto scene = parse_snapshot(w.query("scene", "door").value("scene", ""));
+  ASSERT_TRUE(scene);
+  EXPECT_EQ(scene->next_track, 8U);
+  EXPECT_TRUE(scene->objects.empty());
 }
 
 TEST_F(EventHistory, DeletedAndExpiredVisitsStayGoneAndKeepTheirCounts) {
