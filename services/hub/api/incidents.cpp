@@ -22,6 +22,7 @@ constexpr Milliseconds kBurstPause{600'000};
 constexpr Milliseconds kLongestBurstPause{86'400'000};
 constexpr Milliseconds kLongestExcuse{600'000};  // For cameras, gateways and accelerators.
 constexpr Milliseconds kLately{600};             // A worker sends three heartbeats in this time.
+constexpr Milliseconds kCatchingUp{500};         // The broker sends what it has kept at once.
 
 constexpr const char* kCamera = "the camera ";
 
@@ -141,7 +142,28 @@ void Incidents::end_outage(Of of) {
   outage.follow(s_);
   outage.end(s_.now.steady);
   retell(number, outage.story());
+  name_waiting_jobs(of, number);
   if (of == Of::network) excused_since_ = s_.now.steady;
+  if (!Outage::stops_all(of)) return;
+  ended_ = std::move(open.mapped());
+  catching_up_until_ = s_.now.steady + kCatchingUp;
+}
+
+void Incidents::name_waiting_jobs(Of of, std::size_t number) {
+  if (added_ - number >= incidents_.size()) return;
+  for (const auto& [place, job] : s_.jobs.active()) {
+    const protocol::ModelRecord* model = s_.models.find(job.model());
+    if (model != nullptr && !is_internal(job.summary()) && Outage::affects(s_, of, *model))
+      name_job(numbered(number), job.id());
+  }
+}
+
+void Incidents::count_held_back(const JobId& job) {
+  if (!ended_ || s_.now.steady > catching_up_until_ || added_ - ended_->number >= incidents_.size())
+    return;
+  ended_->outage.count_held_back();
+  retell(ended_->number, ended_->outage.story());
+  name_job(numbered(ended_->number), job);
 }
 
 void Incidents::follow_outages() {
@@ -163,6 +185,7 @@ void Incidents::watch_clock() {
 void Incidents::on_connected() {
   if (last_event_) excused_since_ = s_.now.steady;
   last_event_ = s_.now.steady;
+  catching_up_until_ = s_.now.steady + kCatchingUp;  // The broker may have dropped a frozen hub.
   end_outage(Of::broker);
 }
 
@@ -319,6 +342,7 @@ void Incidents::take(const Notice& notice) {
   const WorkerId& id = notice.worker;
   if (notice.kind == refused)
     return count_lost_images(protocol::JobState::refused, {notice.code, notice.what}, 1);
+  if (notice.kind == accepted) count_held_back(notice.job);
   if (notice.kind == results_lost) return count_lost_subscribers(notice.what);
   if (notice.kind == weights_changed) {
     raise("weight " + id.text, id.text + " found a changed weight", /*has_end=*/false);
@@ -422,7 +446,7 @@ void Incidents::compare_all() {
   for (const auto& [name, gateway] : health.gateways) {
     std::optional<std::string> trouble = gateway.is_online ? "" : kOffline;
     if (!gateway.is_online && excuses_all) trouble.reset();
-    compare("the gateway " + name, trouble, troubles);
+    compare(name == "gateway" ? "the gateway" : "the gateway " + name, trouble, troubles);
   }
   for (const auto& [name, camera] : health.cameras) {
     std::optional<std::string> trouble;

@@ -65,6 +65,8 @@ class Incidents {
   void excuse(const WorkerId& worker);
   void watch_network(const WorkerId& lost);
   void follow_outages();
+  void name_waiting_jobs(Outage::Of of, std::size_t number);
+  void count_held_back(const JobId& job);
   void take_lost_worker(const Worker& worker, Loss loss);
   void count_lost_images(protocol::JobState state, const Failure& failure, std::int64_t count);
   void count_lost_subscribers(const std::string& what);
@@ -87,6 +89,9 @@ class Incidents {
   std::map<std::size_t, Recovery> recoveries_;   // By their incident's number.
   std::size_t start_ = 0;  // The incident of this process's start, if it has one.
   std::map<Outage::Of, OpenOutage> outages_;
+  // The latest outage that stopped everything. Images that arrive until then have waited for it.
+  std::optional<OpenOutage> ended_;
+  Milliseconds catching_up_until_{0};
   std::map<std::pair<protocol::JobState, FailureCode>, Burst> bursts_;
   Burst lost_subscribers_;
   std::map<std::string, Raised> raised_;

@@ -33,29 +33,35 @@ bool is_missing(const State& s, bus::Role role) {
          });
 }
 
+bool Outage::affects(const State& s, Of of, const protocol::ModelRecord& model) {
+  if (of == Of::manager) return needs_manager(s, model);
+  const PlanState* plan = s.plans.find(model.plan);
+  return of != Of::voter || (plan != nullptr && partition::first_voted(plan->plan) != nullptr);
+}
+
 std::int64_t Outage::count_waiting(const State& s, Of of) {
   std::int64_t jobs = 0;
   for (const auto& [name, model] : s.models) {
-    const PlanState* plan = s.plans.find(model.plan);
-    const bool votes = plan != nullptr && partition::first_voted(plan->plan) != nullptr;
-    if ((of != Of::voter || votes) && (of != Of::manager || needs_manager(s, model)))
-      jobs += s.jobs.count(name).total();
+    if (affects(s, of, model)) jobs += s.jobs.count(name).total();
   }
   return jobs;
 }
 
 std::string Outage::story() const {
-  const bool is_one = waiting_ == 1;
+  const std::int64_t count = waiting_ + held_back_;
   const std::string jobs =
-      waiting_ == 0 ? "no job" : fmt::format("{} job{}", waiting_, is_one ? "" : "s");
-  if (!length_)
-    return fmt::format("{} So far, {} {} had to wait.", cause_, jobs,
-                       waiting_ > 1 ? "have" : "has");
-  // The images that arrive meanwhile are no jobs yet.
-  const bool stops_all = of_ == Of::hub || of_ == Of::broker;
-  return fmt::format("{} That lasted {}, during which {}{} had to wait.", cause_,
-                     reply::duration_text(length_->count()),
-                     stops_all ? "no result was delivered, and " : "", jobs);
+      count == 0 ? "no job" : fmt::format("{} job{}", count, count == 1 ? "" : "s");
+  // A client may be holding images back, which the hub cannot know.
+  const bool tells_jobs = count > 0 || !stops_all(of_);
+  if (!length_) {
+    return !tells_jobs ? cause_
+                       : fmt::format("{} So far, {} {} had to wait.", cause_, jobs,
+                                     count > 1 ? "have" : "has");
+  }
+  std::string effect = stops_all(of_) ? "no result was delivered" : "";
+  if (tells_jobs) effect += (effect.empty() ? "" : ", and ") + jobs + " had to wait";
+  return fmt::format("{} That lasted {}, during which {}.", cause_,
+                     reply::duration_text(length_->count()), effect);
 }
 
 }  // namespace hyps::hub

@@ -19,10 +19,15 @@ class Outage {
   Outage(Of of, std::string cause, Milliseconds began)
       : of_(of), cause_(std::move(cause)), began_(began) {}
 
+  // Whether no image reaches the hub, and no result leaves it.
+  static bool stops_all(Of of) { return of == Of::hub || of == Of::broker; }
+  // Whether the jobs of this model wait for this part of the cluster.
+  static bool affects(const State& s, Of of, const protocol::ModelRecord& model);
   // Counts the jobs that wait now for this part of the cluster.
   static std::int64_t count_waiting(const State& s, Of of);
 
   void follow(const State& s) { waiting_ = std::max(waiting_, count_waiting(s, of_)); }
+  void count_held_back() { ++held_back_; }
   void end(Milliseconds now) { length_ = now - began_; }
 
   [[nodiscard]] Milliseconds began() const { return began_; }
@@ -33,7 +38,8 @@ class Outage {
   std::string cause_;
   Milliseconds began_;
   std::optional<Milliseconds> length_;
-  std::int64_t waiting_ = 0;  // The most jobs at one time.
+  std::int64_t waiting_ = 0;    // The most jobs at one time.
+  std::int64_t held_back_ = 0;  // Images that became jobs only after the end.
 };
 
 }  // namespace hyps::hub

@@ -79,6 +79,26 @@ TEST_F(Incident, AFrozenHubIsNotBlamedOnTheBrokerThatDroppedIt) {
                           "which no result was delivered, and 1 job had to wait."));
 }
 
+TEST_F(Incident, AnImageThatWasSentDuringAFreezeCountsAndIsNamed) {
+  begin();
+  w.now.steady += Milliseconds(4000);
+  w.infer("sent-meanwhile");
+  w.pass(1000);
+  w.infer("sent-afterwards");
+  w.pass(1000);
+  EXPECT_THAT(stories(), ElementsAre(HasSubstr("and 1 job had to wait.")));
+  EXPECT_EQ(w.query("incidents")["incidents"][0]["jobs"].dump(), R"(["sent-meanwhile"])");
+}
+
+TEST_F(Incident, AnOutageOfTheBrokerNamesTheJobsThatWaited) {
+  begin();
+  w.infer("job");
+  w.step(BusDisconnected{});
+  pass_in_silence(2000);
+  w.step(BusConnected{});
+  EXPECT_EQ(w.query("incidents")["incidents"][0]["jobs"].dump(), R"(["job"])");
+}
+
 TEST_F(Incident, ALostLinkIsOneIncidentUnlessAWorkerStaysAway) {
   begin();
   pass_in_silence(8000);
