@@ -178,10 +178,10 @@ void declare(runtime::Schema& schema, Config& config) {
                  "credentials for the broker. `hyps up` sets this");
   schema.boolean("show_pictures", &config.show_pictures,
                  "Show thumbnails of the latest images on the dashboard, in Home Assistant and to "
-                 "every client that may use hyps/query");
+                 "operators and guests");
   schema.boolean("store_event_pictures", &config.store_event_pictures,
-                 "Store a thumbnail with each camera event, for every client that may use "
-                 "hyps/query. They take up to 200 MB");
+                 "Store a thumbnail with each camera event, for operators and guests. "
+                 "They take up to 200 MB");
   schema.text("home_assistant", &config.home_assistant,
               "Home Assistant's discovery prefix, usually homeassistant. If empty or false, the "
               "integration is off");

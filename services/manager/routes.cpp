@@ -205,7 +205,8 @@ Routing route(const Plan& plan, const std::vector<Route>& old, const std::vector
   const planning::Placement placement = planning::with_replicas(
       plan, planning::place(plan, devices, previous, besides), devices, others, held);
   return {routes_of(plan, placement, &partition::Replication::regular_holders, old, new_epoch),
-          problem_of(plan, placement)};
+          devices.empty() ? "no worker is available; start one, or resume a drained one"
+                          : problem_of(plan, placement)};
 }
 
 void add_reserves(const Plan& plan, const std::vector<Route>& old,

@@ -82,7 +82,7 @@ ACTIONS = {
     "edit-camera": {"name": "new", "line": ["a=0,0,1,1"]},
     "channels": {}, "forget-visits": {"name": "new", "visit": ""},
     "remove-camera": {"name": "new"}, "drain": {"name": "w2"}, "undrain": {"name": "w2"},
-    "log-in": {}, "log-out": {},
+    "rollback": {"name": "missing"}, "log-in": {}, "log-out": {},
 }
 
 

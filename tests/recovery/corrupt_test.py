@@ -97,7 +97,7 @@ class Corruption(unittest.TestCase):
     def test_a_bad_image_fails_its_job_and_accuses_nobody(self):
         self.site.hyps("deploy", SHAPES, "--name", "voted", "--replicas", "3")
         error = self.site.hyps("infer", "--model", "voted", ROOT / "README.md", code=1)
-        self.assertIn("ingest: the input", error)
+        self.assertIn("the input of", error)
         self.assertEqual(status(self.site)["workers_quarantined"], [])
 
     def test_without_replicas_the_damage_shows(self):

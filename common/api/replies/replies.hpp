@@ -30,6 +30,7 @@ struct Worker {
   static constexpr const char* kList = "workers";
   std::string id{}, zone{}, isa{}, arithmetic{}, machine{}, problem{};
   bool slow = false, online = false, draining = false;
+  bool awaited = false;  // The hub has just started, and does not know yet whether it is online.
   Texts sources{}, capabilities{}, loaded{}, assigned{};
   Texts checking{};  // It holds these partitions only to check other workers.
   std::uint64_t cores = 1, memory_bytes = 0, resident_bytes = 0, arriving_bytes_per_s = 0,
@@ -50,14 +51,15 @@ struct Worker {
             loaded, assigned, cores, memory_bytes, resident_bytes, arriving_bytes_per_s, tasks,
             link_out_bytes_per_s, link_in_bytes_per_s, round_trip_ms, slowdown, gflops,
             part_of_machine, compute_ms, model_gflops, done, reputation, kIfSet, slow, problems,
-            weight_faults, checking)
+            weight_faults, checking, awaited)
 };
 
 struct Verdict {
   std::int64_t unix_ms = 0;
   std::string job{}, partition{}, detail{};
   Texts agree{}, differ{};
-  HYPS_KEYS(unix_ms, job, partition, detail, agree, differ)
+  bool job_kept = false;  // The query `job` finds it.
+  HYPS_KEYS(unix_ms, job, partition, detail, agree, differ, kIfSet, job_kept)
 };
 
 struct SpotCheck {
@@ -492,6 +494,7 @@ struct ClusterStatus {
   std::int64_t jobs_waiting = 0, jobs_running = 0, jobs_done = 0, jobs_failed = 0,
                jobs_superseded = 0;
   std::optional<std::int64_t> disk_written_bytes_per_day{};
+  bool disk_rate_unknown = false;  // The hub has measured it for less than a minute.
   int protocol = 0;
   bool accepting = true, loopback_only = false;
   std::string machine{};
@@ -512,7 +515,7 @@ struct ClusterStatus {
             dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
             accepting, models, kIfSet, disk_written_bytes_per_day, gateways, accelerators, cameras,
             control, rechecks, frames, loopback_only, machine, cores, broker, missing_services,
-            images_refused, quarantines)
+            images_refused, quarantines, disk_rate_unknown)
 };
 
 // What the dashboard and `hyps watch` poll, in one reply.

@@ -44,8 +44,8 @@ Result<cnn::Tensor> parse_tensor(const Blob& payload, TensorParser parse_tensor_
         "base64");
   }
   return invalid(
-      fmt::format("the input of {} bytes is not an image ({}; binary or base64), a .npy or .npz "
-                  "file or an ONNX TensorProto ({})",
+      fmt::format("the input of {} bytes is not an image ({}; binary or base64), nor a tensor in a "
+                  ".npy, .npz or ONNX .pb file ({})",
                   payload.size(), kReadableFormats, tensor.error().message));
 }
 
@@ -113,7 +113,7 @@ Result<Ingested> ingest(const Blob& payload, const Preprocess& settings, const V
                         TensorParser parse_tensor_proto, std::int64_t most_bytes) {
   if (payload.empty()) {
     return invalid(fmt::format(
-        "the input is empty; send an image ({}), a .npy or .npz file or an ONNX TensorProto",
+        "the input is empty; send an image ({}), or a tensor in a .npy, .npz or ONNX .pb file",
         kReadableFormats));
   }
   if (npz::looks_like_npz(payload)) {

@@ -1,5 +1,6 @@
 #include "services/cli/cluster/deployed.hpp"
 
+#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/shell_word.hpp"
@@ -104,6 +105,8 @@ bool has_other_files(const Deployed& deployed, const DeployOptions& options) {
 }
 
 }  // namespace
+
+bool is_upload() { return !environment("HYPS_UPLOADED").empty(); }
 
 SettingTexts given_settings(const DeployOptions& options) {
   return settings_with(options, [](const std::string& path) {
@@ -215,6 +218,7 @@ std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec, st
     if (row.texts() != implied.at(row.key))
       origin.arguments[row.key] = given.contains(row.key) ? given.at(row.key) : row.texts();
   }
+  if (is_upload()) origin.arguments["file"] = {options.files.model};
   return dump(origin);
 }
 

@@ -33,4 +33,8 @@ std::string as_options(const SettingTexts& settings);
 std::string origin_of(DeployOptions options, const protocol::ModelSpec& spec,
                       std::string digest = {});
 
+// Whether the gateway runs this deployment for the dashboard, whose user has a form instead of
+// options, and whose files are deleted afterwards.
+bool is_upload();
+
 }  // namespace hyps::cli

@@ -94,6 +94,11 @@ bool Update::has_same_files() const {
 Status Update::check_name() const {
   if (!wanted_.name.empty() || is_same_source_ || is_same_network_) return {};
   const std::string& name = deployed_.model.name;
+  if (is_upload()) {
+    return invalid(fmt::format(
+        "the model {} already exists. To replace it, enter that name; to keep both, enter another",
+        name));
+  }
   return invalid(fmt::format(
       "the model {} already exists, and came from {}. To replace it, add --name {}; to keep both, "
       "choose another --name",

@@ -143,6 +143,8 @@ Result<int> run_one(const Cli& cli, ChaosOptions options) {
     HYPS_TRY(auto processes, nodes_of(options));
     nodes = with_control_nodes(std::move(processes));
   }
+  if (options.fault.node == "broker" && !check_node(*nodes, "broker"))
+    options.fault.node = "mosquitto";
   if (options.fault.node == "leader") {
     HYPS_TRY(options.fault.node, find_leader(cli));
   }

@@ -17,10 +17,6 @@ constexpr std::size_t kMaxImages = 128;
 
 // The smallest step in which the input can shrink.
 Result<int> stride_of(const Model& model) {
-  if (model.preprocess.resize != image::Preprocess::Resize::letterbox ||
-      model.preprocess.channels_last) {
-    return invalid("it is not a letterboxed NCHW image");
-  }
   Status status;
   for (const int stride : {32, 64}) {
     status = {};
@@ -106,6 +102,10 @@ Result<std::optional<bundle::Fast>> make_fast(const FastOptions& options, Model&
   model.graph = std::move(quantised->graph);
   model.is_rewritten |= cnn::has_int8_layers(model.graph);
   bundle::Fast fast;
+  // Only padding can be left out.
+  if (model.preprocess.resize != image::Preprocess::Resize::letterbox ||
+      model.preprocess.channels_last)
+    return std::optional(std::move(fast));
   const auto stride = stride_of(model);
   if (stride) {
     fast.stride = *stride;

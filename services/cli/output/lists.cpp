@@ -191,8 +191,8 @@ std::string refusals_text(const std::map<std::string, std::int64_t>& refused) {
 }  // namespace
 
 std::string worker_state(const reply::Worker& worker) {
-  if (!worker.online) return "offline";
-  if (worker.draining) return "draining";
+  if (!worker.online) return worker.awaited ? "unknown" : "offline";
+  if (worker.draining) return worker.assigned.empty() && worker.tasks == 0 ? "drained" : "draining";
   return worker.reputation.quarantined ? "quarantined" : "online";
 }
 
@@ -308,7 +308,9 @@ std::string shown(const reply::ClusterStatus& status) {
   if (status.rechecks) out += rechecks_text(*status.rechecks);
   if (status.control) out += control_text(*status.control);
   if (status.broker) out += broker_text(*status.broker);
-  if (const auto bytes = status.disk_written_bytes_per_day)
+  if (status.disk_rate_unknown)
+    out += "disk     the GB written per day are not known yet\n";
+  else if (const auto bytes = status.disk_written_bytes_per_day)
     out += row_text("disk     {:.1f} GB written per day, at the rate of the last minutes",
                     static_cast<double>(*bytes) / 1e9);
   if (status.access == "open" && status.loopback_only) {

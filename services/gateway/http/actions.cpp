@@ -9,7 +9,6 @@
 
 #include "common/base/cache_folder.hpp"
 #include "common/base/ids.hpp"
-#include "common/base/random.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/http/origin.hpp"
 #include "common/cluster/runtime/log.hpp"
@@ -100,6 +99,11 @@ Result<std::string> run_action(const std::string& action, const http::Request& r
   // The name follows `--`, so it cannot become an option.
   if (action == "drain") return run_hyps({{"drain", "--", name()}, user.environment});
   if (action == "undrain") return run_hyps({{"drain", "--undo", "--", name()}, user.environment});
+  if (action == "rollback") {
+    return run_hyps({.arguments = {"rollback", "--", name()},
+                     .environment = user.environment,
+                     .timeout = kDeployTimeout});
+  }
   if (action == "channels") return request_as(user.broker, protocol::Query{0, action, name()});
   const SettingTexts texts = settings_in(fields);
   const std::map<std::string, CameraChange> changes{
@@ -230,9 +234,8 @@ Result<std::string> Actions::deploy(const http::Request& request,
     return Error{ErrorKind::overloaded, "another model is being deployed; try again afterwards"};
   }
 
-  // `hyps deploy` would take two uploads with one path for versions of the same model.
-  const fs::path folder = upload_folder(options_) / std::to_string(random_number());
-  environment.push_back("TMPDIR=" + folder.string());
+  const fs::path folder = upload_folder(options_) / "files";
+  environment.insert(environment.end(), {"TMPDIR=" + folder.string(), "HYPS_UPLOADED=1"});
   std::error_code ignored;
   fs::remove_all(folder.parent_path(), ignored);
   const Status received = receive_files(request, files, total, folder);

@@ -280,6 +280,7 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
       .voters = std::ssize(s.ballots.voters()),
       .dropped_frames = s.tally.dropped_frames,
       .disk_written_bytes_per_day = std::llround(s.io.disk_usage().bytes_per_day()),
+      .disk_rate_unknown = !s.io.disk_usage().knows_rate(),
       .accepting = problem.empty(),
       .loopback_only = s.config.loopback_only,
       .machine = s.config.machine,

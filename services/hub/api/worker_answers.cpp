@@ -42,8 +42,10 @@ reply::Votes votes_reply(const State& s) {
   constexpr const char* kOutcomes[] = {"right", "wrong", "unfinished"};
   reply::Votes votes{.voters = Texts(s.ballots.voters().begin(), s.ballots.voters().end())};
   for (auto note = s.ballots.verdicts().rbegin(); note != s.ballots.verdicts().rend(); ++note) {
+    const JobSummary* job = s.find_summary(note->task.job);
     votes.verdicts.push_back({note->unix_ms, note->task.job.text, note->task.partition.text,
-                              note->detail, list_of(note->agree), list_of(note->differ)});
+                              note->detail, list_of(note->agree), list_of(note->differ),
+                              job != nullptr && !is_internal(*job)});
   }
   for (auto note = s.spot_checks.notes.rbegin(); note != s.spot_checks.notes.rend(); ++note) {
     votes.spot_checks.push_back({note->unix_ms, note->model.text, note->job.text,
@@ -57,32 +59,34 @@ reply::Votes votes_reply(const State& s) {
 
 reply::Worker worker_reply(const State& s, const Worker& worker) {
   const protocol::Condition condition = worker.condition.value_or(protocol::Condition());
-  reply::Worker out{.id = worker.info.id.text,
-                    .zone = worker.info.safe_zone ? "safe" : "open",
-                    .isa = worker.info.isa,
-                    .arithmetic = worker.info.arithmetic,
-                    .machine = worker.device.machine,
-                    .problem = problem_of(s, worker),
-                    .slow = is_slow(s, worker),
-                    .online = worker.online,
-                    .draining = worker.draining,
-                    .sources = Texts(worker.sources.begin(), worker.sources.end()),
-                    .capabilities = worker.info.capabilities,
-                    .cores = worker.info.cores,
-                    .memory_bytes = worker.info.memory_bytes,
-                    .resident_bytes = worker.resident_bytes,
-                    .arriving_bytes_per_s = worker.arriving_rate,
-                    .tasks = worker.credits.size(),
-                    .link_out_bytes_per_s = condition.sending_rate,
-                    .link_in_bytes_per_s = condition.arriving_rate,
-                    .round_trip_ms = condition.round_trip_s * 1000,
-                    .slowdown = condition.slowdown,
-                    .gflops = worker.device.gflops,
-                    .part_of_machine = worker.device.part_of_machine,
-                    .compute_ms = static_cast<double>(worker.compute_us) / 1000.0,
-                    .done = worker.done,
-                    .reputation = reputation_reply(s, worker.info.id),
-                    .weight_faults = worker.weight_faults};
+  reply::Worker out{
+      .id = worker.info.id.text,
+      .zone = worker.info.safe_zone ? "safe" : "open",
+      .isa = worker.info.isa,
+      .arithmetic = worker.info.arithmetic,
+      .machine = worker.device.machine,
+      .problem = problem_of(s, worker),
+      .slow = is_slow(s, worker),
+      .online = worker.online,
+      .draining = worker.draining,
+      .awaited = !worker.known && !worker.detector.is_silent_for(s.now.steady, kTimeToReconnect),
+      .sources = Texts(worker.sources.begin(), worker.sources.end()),
+      .capabilities = worker.info.capabilities,
+      .cores = worker.info.cores,
+      .memory_bytes = worker.info.memory_bytes,
+      .resident_bytes = worker.resident_bytes,
+      .arriving_bytes_per_s = worker.arriving_rate,
+      .tasks = worker.credits.size(),
+      .link_out_bytes_per_s = condition.sending_rate,
+      .link_in_bytes_per_s = condition.arriving_rate,
+      .round_trip_ms = condition.round_trip_s * 1000,
+      .slowdown = condition.slowdown,
+      .gflops = worker.device.gflops,
+      .part_of_machine = worker.device.part_of_machine,
+      .compute_ms = static_cast<double>(worker.compute_us) / 1000.0,
+      .done = worker.done,
+      .reputation = reputation_reply(s, worker.info.id),
+      .weight_faults = worker.weight_faults};
   for (const protocol::WorkerProblem& one : worker.problems)
     out.problems.push_back({one.code, one.message, one.plan.text, one.partition.text});
   for (const auto& name : worker.loaded) {

@@ -19,7 +19,6 @@ void DiskUsage::sample(std::int64_t written, bool is_uploading, Milliseconds now
 }
 
 double DiskUsage::bytes_per_day() const {
-  constexpr double kMinSeconds = 60;  // A few images just after the start are not a trend.
   return recent_bytes_ / std::max(recent_seconds_, kMinSeconds) * 86'400;
 }
 

@@ -19,6 +19,7 @@ class DiskUsage {
   [[nodiscard]] std::int64_t written() const { return written_; }
   // Extrapolated from about the last ten minutes.
   [[nodiscard]] double bytes_per_day() const;
+  [[nodiscard]] bool knows_rate() const { return recent_seconds_ >= kMinSeconds; }
   // Whether that has exceeded a card's limit for an hour. A short run does no harm.
   [[nodiscard]] bool wears_card() const { return heavy_seconds_ >= 3600; }
 
@@ -29,6 +30,8 @@ class DiskUsage {
   [[nodiscard]] double sync_rate() const;
 
  private:
+  static constexpr double kMinSeconds = 60;  // A few images just after the start are not a trend.
+
   std::int64_t written_ = 0;
   std::optional<Milliseconds> sampled_;
   double recent_bytes_ = 0;  // These two decay exponentially.

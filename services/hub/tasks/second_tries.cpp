@@ -31,8 +31,10 @@ Failure final_failure(const State& s, const WorkerId& worker,
   };
   const bool fits_nowhere = failure.code == FailureCode::no_memory &&
                             std::ranges::none_of(s.workers.devices(), is_larger);
-  return {fits_nowhere ? FailureCode::input_too_large : failure.code,
-          failure.task.partition.text + ": " + failure.message};
+  const FailureCode code = fits_nowhere ? FailureCode::input_too_large : failure.code;
+  // The sender of a bad image need not know which step has noticed it.
+  if (kind_of(code).culprit == protocol::Culprit::input) return {code, failure.message};
+  return {code, failure.task.partition.text + ": " + failure.message};
 }
 
 void SecondTries::on_rejected(Task& task, const WorkerId& worker,

@@ -364,7 +364,7 @@ TEST_F(HubJobs, PermanentFailureFailsTheJobAtOnceWithItsMessage) {
   w.settle();
   ASSERT_EQ(w.answers("job1").size(), 1U);
   EXPECT_EQ(w.answers("job1")[0]["state"], "failed");
-  EXPECT_EQ(w.answers("job1")[0]["error"], "ingest: this is no image");
+  EXPECT_EQ(w.answers("job1")[0]["error"], "this is no image");
   EXPECT_EQ(w.events("job1", "failed").size(), 1U);
   EXPECT_EQ(w.query("job", "job1")["state"], "failed");
 }

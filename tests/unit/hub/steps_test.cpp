@@ -134,7 +134,7 @@ TEST_F(VotedSteps, OnlyAQuorumCanRejectAnImage) {
   w.workers.at("w1").fail_with = w.workers.at("w2").fail_with = rejection;
   w.infer("bad");
   w.settle();
-  EXPECT_EQ(w.answers("bad").at(0)["error"], "ingest: not an image");
+  EXPECT_EQ(w.answers("bad").at(0)["error"], "not an image");
 }
 
 }  // namespace

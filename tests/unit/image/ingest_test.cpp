@@ -68,7 +68,7 @@ TEST(Ingest, SaysWhatIsWrongWithThePayload) {
   EXPECT_THAT(
       problem("hello", no_proto),
       HasSubstr("5 bytes is not an image (JPEG, PNG, WebP, HEIC, TIFF, BMP, GIF, PNM; binary or "
-                "base64), a .npy or .npz file or an ONNX TensorProto (bad proto)"));
+                "base64), nor a tensor in a .npy, .npz or ONNX .pb file (bad proto)"));
   for (const char* text :
        {"b'/9j/'", R"({"image": "b'/9j/'"})", "data:image/png;base64,b'/9j/'", "{'image': '/9j/'}"})
     EXPECT_THAT(problem(text, no_proto), HasSubstr("Python's notation"));
