@@ -102,7 +102,14 @@ export interface CameraEvent {
   path?: Point[];
 }
 
+export interface Version {
+  revision: string;
+  state: 'pending' | 'failed' | 'serving' | 'previous' | 'earlier';
+  unix_ms: number;
+}
+
 export interface Visit {
   sequence: number;
+  omitted?: number;  // A list leaves out the middle of a long visit.
   events: [CameraEvent, ...CameraEvent[]];
 }

@@ -4,7 +4,8 @@ import {CropNotices, Framed, outcome} from './jobs';
 import {PicturesOff} from './photo';
 import type {Actions, State} from './state';
 import {ratesOf, type Source} from './sources';
-import {duration, rechecksText} from './words';
+import {Unknown} from './unknown';
+import {duration, list, rechecksText} from './words';
 
 const HEALTH: Record<string, string> = {online: 'Live', starting: 'Starting', failed: 'Failed', off: 'Off', idle: 'Idle', silent: 'Not reporting'};
 
@@ -44,9 +45,12 @@ function Card({source: {key, name, model, health, fps, ageMs, camera}, state, ac
 }
 
 export function Cameras({sources, state, actions}: {sources: Source[]; state: State; actions: Actions}) {
-  if (sources.length === 0) return <p class="dim">There are no cameras yet. Add one here, or with <code>hyps camera add NAME URL</code>.</p>;
+  const unreported = state.cameraNames?.filter(name => !state.reports.has(name)) ?? [];
+  if (sources.length === 0 && (state.isSilent || !state.cameraNames)) return <Unknown what="cameras" state={state} />;
+  if (sources.length + unreported.length === 0) return <p class="dim">There are no cameras yet. Click Add camera, or run <code>hyps camera add NAME URL</code>.</p>;
   return (
     <>
+      {unreported.length > 0 && <p class="dim">No gateway has reported on {list(unreported)} yet.</p>}
       <ul class="cameras">{sources.map(source => <Card key={source.key} source={source} state={state} actions={actions} />)}</ul>
       {state.picturesAllowed === false && <PicturesOff state={state} />}
     </>

@@ -3,8 +3,9 @@ import {useMemo} from 'preact/hooks';
 
 import {axisLimit} from './throughput';
 import type {State} from './state';
-import {csvOf, rowsOf, spanOf, timesOf, type Row} from './tally';
-import {directionName} from './words';
+import {csvOf, rowsOf, spanOf, timesOf, widerPeriodOf, type Row} from './tally';
+import {Unknown} from './unknown';
+import {directionName, localInput} from './words';
 
 const colourOf = (index: number) => `hsl(${(210 + index * 137) % 360} 60% 52%)`;
 
@@ -43,27 +44,33 @@ function Chart({title, rows, times, labels}: {title: string; rows: Row[]; times:
 }
 
 export function downloadCounts(state: State) {
-  const rows = rowsOf(state.counts, spanOf(state.visitFilter, new Date()), state.visitFilter);
+  const rows = rowsOf(state.counts ?? [], spanOf(state.place.filter, new Date()), state.place.filter);
   const href = URL.createObjectURL(new Blob([csvOf(rows)], {type: 'text/csv'}));
   Object.assign(document.createElement('a'), {href, download: 'counts.csv'}).click();
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
 // The page is drawn several times a second, and a year has many counts.
-export const Counts = ({state}: {state: State}) => useMemo(() => chartsOf(state), [state.counts, state.visitFilter]);
+export const Counts = ({state}: {state: State}) => useMemo(() => chartsOf(state), [state.counts, state.place.filter, state.isSilent]);
 
 function chartsOf(state: State) {
-  const span = spanOf(state.visitFilter, new Date());
-  const rows = rowsOf(state.counts, span, state.visitFilter);
+  const {counts, place: {filter}} = state;
+  const span = spanOf(filter, new Date());
+  const rows = rowsOf(counts ?? [], span, filter);
+  if (!counts || (state.isSilent && rows.length === 0)) return <Unknown what="counts" state={state} />;
   if (rows.length === 0) return <p class="dim">No object has crossed a line in this period.</p>;
   const titleOf = ({camera, line}: Row) => `${line} at ${state.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
   const named = rows.map(row => ({...row, direction: directionName(state.reports.get(row.camera)?.camera, row.line, row.direction)}));
+  const period = widerPeriodOf(span)?.map(unixMs => localInput(unixMs).replace('T', ' '));
   const labels = [...new Set(rows.map(({label}) => label))].sort();
   return (
-    <div class="charts">
-      {[...new Set(rows.map(titleOf))].sort().map(title => (
-        <Chart key={title} title={title} rows={named.filter(row => titleOf(row) === title)} times={timesOf(span)} labels={labels} />
-      ))}
-    </div>
+    <>
+      <div class="charts">
+        {[...new Set(rows.map(titleOf))].sort().map(title => (
+          <Chart key={title} title={title} rows={named.filter(row => titleOf(row) === title)} times={timesOf(span)} labels={labels} />
+        ))}
+      </div>
+      {period && <p class="hint dim">Crossings are counted by the quarter of an hour, so these are from {period.join(' to ')}.</p>}
+    </>
   );
 }

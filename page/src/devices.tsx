@@ -4,7 +4,7 @@ import type {ComponentChildren} from 'preact';
 import type {Accelerator, Model, Worker} from './api';
 import {WithCode} from './code';
 import type {Actions, Cluster, State} from './state';
-import {bytes, plural} from './words';
+import {bytes, moment, plural} from './words';
 
 const MARKS: Record<string, string> = {offline: '✕ ', down: '✕ ', silent: '✕ ', unreachable: '✕ ', quarantined: '⚠ ', slow: '▼ '};
 
@@ -28,19 +28,25 @@ export const Lane = ({row, name, condition, facts = [], problem, action, worker}
   </li>
 );
 
-export function conditionOf({id, online, reputation, draining, slow, tasks}: Worker, state: State): string {
-  if (state.isSilent) return 'unknown';
+export function conditionOf({id, online, awaited, reputation, draining, assigned, slow, tasks}: Worker, state: State): string {
+  if (state.isSilent || (awaited && !state.gone.has(id))) return 'unknown';
   if (!online || state.gone.has(id)) return 'offline';
-  return reputation.quarantined ? 'quarantined' : draining ? 'draining' : slow ? 'slow' : tasks ? 'busy' : 'ready';
+  if (reputation.quarantined) return 'quarantined';
+  if (draining) return assigned.length > 0 || tasks > 0 ? 'draining' : 'drained';
+  return slow ? 'slow' : tasks ? 'busy' : 'ready';
 }
 
 const loadText = (fraction: number) => `load ${Math.round(100 * fraction)}\u00a0%`;
 
 // The fraction of the time since the previous poll. A worker counts a task when it is done.
-function loadOf(worker: Worker, {previous, at}: State): number {
+function loadOf(worker: Worker, {previous, at}: State): string {
   const old = previous?.workers.find(({id}) => id === worker.id);
-  return old && previous ? Math.min(1, Math.max(0, worker.compute_ms - old.compute_ms) / Math.max(1, at - previous.at)) : 0;
+  if (!previous || !old?.online || worker.compute_ms < old.compute_ms) return 'load not known';
+  return loadText(Math.min(1, (worker.compute_ms - old.compute_ms) / Math.max(1, at - previous.at)));
 }
+
+const checksOf = ({reputation: {checks, checked_unix_ms}}: Worker) =>
+  checked_unix_ms !== undefined && `${plural(checks, 'background check')} passed, the latest at ${moment(checked_unix_ms)}`;
 
 function factsOf(worker: Worker, state: State, {copies, workers}: Cluster, model?: string): (string | false)[] {
   const own = copies.filter(copy => copy.worker === worker.id);
@@ -49,10 +55,11 @@ function factsOf(worker: Worker, state: State, {copies, workers}: Cluster, model
   const first = workers.find(({machine}) => machine && machine === worker.machine) ?? worker;
   return [
     `${bytes(weights)} of weights ${weights > worker.memory_bytes ? 'take turns in' : 'in'} ${bytes(worker.memory_bytes)}`,
-    loadText(loadOf(worker, state)),
+    loadOf(worker, state),
     `${worker.zone} zone`,
     first === worker ? worker.arriving_bytes_per_s > 0 && `link ${bytes(worker.arriving_bytes_per_s)}/s` : `on ${first.id}’s machine`,
     others > 0 && `${plural(others, 'partition')} of other models`,
+    checksOf(worker),
     worker.reputation.lies > 0 && plural(worker.reputation.lies, 'wrong output'),
     worker.reputation.quarantined && `its votes do not count until ${worker.reputation.agreements_needed ?? 10} in a row agree`,
   ];

@@ -1,4 +1,5 @@
-// Finds the photos among the files and folders that were dropped on the page.
+// Finds the photos among the files and folders that were dropped on the page, and prepares them.
+import {bytes} from './words';
 
 /** It has either a file or a problem. */
 export interface Dropped {
@@ -46,3 +47,30 @@ export async function photosOf(transfer: DataTransfer): Promise<Dropped[]> {
   });
   return (await Promise.all(found)).flat();
 }
+
+const MAX_SENT_BYTES = 16 * 2 ** 20;
+const MAX_SHRUNK_SIDE = 4096;
+
+// As on a worker, transparent pixels are laid on white.
+async function shrink(file: File): Promise<Blob> {
+  const photo = await createImageBitmap(file);
+  const scale = Math.min(1, MAX_SHRUNK_SIDE / Math.max(photo.width, photo.height));
+  const canvas = new OffscreenCanvas(Math.ceil(photo.width * scale), Math.ceil(photo.height * scale));
+  const context = Object.assign(canvas.getContext('2d')!, {fillStyle: 'white', imageSmoothingQuality: 'high'});
+  context.fillRect(0, 0, canvas.width, canvas.height);
+  context.drawImage(photo, 0, 0, canvas.width, canvas.height);
+  photo.close();
+  return canvas.convertToBlob({type: 'image/jpeg', quality: 0.9});
+}
+
+/** A photo that is too large for one message becomes a JPEG. */
+export async function bytesToSend(file: File, name: string): Promise<ArrayBuffer> {
+  const fitting = file.size <= MAX_SENT_BYTES ? file : await shrink(file).catch(() => file);
+  if (fitting.size > MAX_SENT_BYTES) throw new Error(`${name} exceeds ${bytes(MAX_SENT_BYTES)}, and this browser cannot shrink it. Save it as a JPEG.`);
+  return fitting.arrayBuffer().catch(() => Promise.reject(new Error(`The browser cannot read ${name}.`)));
+}
+
+export const canDraw = (src: string) => Object.assign(new Image(), {src}).decode().then(() => true, () => false);
+
+export const blankPicture = ({width, height}: {width: number; height: number}) =>
+  `data:image/svg+xml,${encodeURIComponent(`<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" style="background:#555"/>`)}`;

@@ -2,12 +2,21 @@
 import {useState} from 'preact/hooks';
 
 import type {Camera} from './api';
-import {deploy, perform} from './gateway';
+import {perform} from './gateway';
+import {Client, Deploy, Versions} from './model_forms';
 import type {Actions, Form, State} from './state';
 import {ActionForm, LateFailure, Panel} from './panel';
 import {pictureKeyOf} from './sources';
-import {nameFor} from './words';
+import {takesWork} from './waiting';
+import {nameFor, titleOf} from './words';
 import {ZoneEditor} from './zones';
+
+type Options = Record<string, string | string[]>;
+
+// The fields have the names of the command's options.
+const wordsOf = (options: Options) => Object.entries(options).flatMap(([key, values]) => [values].flat().filter(Boolean).flatMap(value => [`--${key}`, value]));
+
+const NOT_BLANK = '.*\\S.*';
 
 // The inputs keep what the user has typed while the page is drawn again.
 function ModelChoices({state, camera}: {state: State; camera?: Camera}) {
@@ -42,14 +51,14 @@ function Settings({state, camera}: {state: State; camera: Camera}) {
   };
   const cleared: Record<string, string> = {'display-name': camera.name, 'recheck': 'none', 'only': 'all', 'webhook-labels': 'all', 'webhook-zones': 'all'};
   const lines = Object.keys(camera.lines ?? {});
-  const run = (fields: FormData) => {
+  const changesIn = (fields: FormData): Options => {
     const changed = [...fields].filter(([key, value]) => value !== before[key]).map(([key, value]) => [key, value || cleared[key]]);
-    const names = fields.getAll('directions');
-    const directions = lines.flatMap((line, i) => (names[i] === (camera.directions?.[line] ?? '') ? [] : [`${line}=${names[i]}`]));
-    return perform('set-camera', {name: camera.name, ...Object.fromEntries(changed), directions});
+    const directions = fields.getAll('directions').flatMap((names, i) => (names === (camera.directions?.[lines[i] ?? ''] ?? '') ? [] : [`${lines[i]}=${names}`]));
+    return {...Object.fromEntries(changed), directions};
   };
+  const run = (fields: FormData) => perform('set-camera', {name: camera.name, ...changesIn(fields)});
   return (
-    <ActionForm submit="Save" command={['camera', 'set', camera.name, '--address', 'ADDRESS']} run={run}>
+    <ActionForm submit="Save" command={fields => ['camera', 'set', camera.name, ...wordsOf(changesIn(fields))]} run={run}>
       <label>Display name <input name="display-name" autofocus defaultValue={before['display-name']} /></label>
       <label>New address (optional) <input name="address" autocomplete="off" spellcheck={false} placeholder={camera.url} /></label>
       <ModelChoices state={state} camera={camera} />
@@ -77,20 +86,23 @@ function Settings({state, camera}: {state: State; camera: Camera}) {
 
 function AddCamera({state}: {state: State}) {
   const [typed, setTyped] = useState('');
-  const taken = [...state.reports.keys(), ...state.cameraNames];
+  const taken = [...state.reports.keys(), ...state.cameraNames ?? []];
   const name = typed && nameFor(typed, taken);
   const models = state.cluster?.models ?? [];
   const gateways = state.cluster?.status.gateways?.filter(({online}) => online) ?? [];
   // The form's defaults must not replace the settings of an existing camera.
   const exists = taken.includes(name);
-  const run = (fields: FormData) =>
-    perform('add-camera', exists ? {name, address: String(fields.get('address'))} : {...Object.fromEntries(fields), name, 'display-name': typed});
+  const addressIn = (fields: FormData) => String(fields.get('address') ?? '');
+  const optionsIn = (fields: FormData): Options =>
+    (exists ? {} : {...Object.fromEntries([...fields].filter(([key]) => key !== 'name' && key !== 'address')), 'display-name': typed});
+  const run = (fields: FormData) => perform('add-camera', {name, address: addressIn(fields), ...optionsIn(fields)});
+  const command = (fields: FormData) => ['camera', 'add', name || 'NAME', addressIn(fields) || 'ADDRESS', ...wordsOf(optionsIn(fields))];
   return (
-    <ActionForm submit={exists ? 'Change address' : 'Add'} command={['camera', 'add', name || 'NAME', 'ADDRESS']} run={run}>
-      <label>Name <input name="name" required autofocus placeholder="Front door" onInput={event => setTyped(event.currentTarget.value.trim())} /></label>
+    <ActionForm submit={exists ? 'Change address' : 'Add'} command={command} run={run}>
+      <label>Name <input name="name" required pattern={NOT_BLANK} autofocus placeholder="Front door" onInput={event => setTyped(event.currentTarget.value.trim())} /></label>
       {name !== typed && <p class="dim">Commands and topics call it <code>{name}</code>.</p>}
       {exists && <p class="warning">The camera {name} exists. It gets this address, and keeps its other settings. To start again, remove it first.</p>}
-      <label>Address <input name="address" required autocomplete="off" spellcheck={false} placeholder="rtsp://user:password@192.168.1.30/stream" /></label>
+      <label>Address <input name="address" required pattern={NOT_BLANK} autocomplete="off" spellcheck={false} placeholder="rtsp://user:password@192.168.1.30/stream" /></label>
       <div class="action" hidden={exists}>
         <ModelChoices state={state} />
         {models.length === 0 && <p class="warning">Deploy a model first.</p>}
@@ -122,57 +134,25 @@ function RemoveCamera({camera, actions}: {camera: Camera; actions: Actions}) {
   );
 }
 
-// `hyps deploy` names the model after its file, and finds the other files by that name.
-async function deployFiles(fields: FormData, actions: Actions) {
-  const chosen = fields.getAll('files') as File[];
-  const models = chosen.filter(file => /\.onnx$/i.test(file.name));
-  if (!models[0] || models.length > 1) throw new Error('Choose exactly one .onnx file, together with the files that belong to it.');
-  const typed = String(fields.get('name'));
-  const name = typed || models[0].name.slice(0, -'.onnx'.length);
-  const endings = {onnx: 'onnx', txt: 'labels.txt', yaml: 'yaml', yml: 'yaml'} as Record<string, string>;
-  const files = new Map(chosen.map(file => {
-    const ending = endings[file.name.replace(/.*\./, '').toLowerCase()];
-    return [ending ? `${name}.${ending}` : file.name, file];
-  }));
-  if (files.size < chosen.length) throw new Error('Choose at most one .txt file and one .yaml file.');
-  return actions.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get('mode') === 'fast', String(fields.get('preprocess'))), name);
-}
-
-// These are the kinds of common/vision/image/kinds.cpp.
-const PREPROCESSING = [
-  ['imagenet', 'torchvision’s classifiers'], ['clip', 'OpenAI’s CLIP'], ['0-to-1', 'RGB from 0 to 1'], ['minus-1-to-1', 'RGB from -1 to 1'],
-  ['0-to-255', 'RGB from 0 to 255'], ['keras-caffe', 'Keras’s VGG and ResNet'], ['keras-tf', 'Keras’s MobileNet and Inception'], ['keras-torch', 'Keras’s DenseNet'],
-];
-
-const Deploy = ({actions}: {actions: Actions}) => (
-  <ActionForm submit="Deploy" command={['deploy', 'MODEL.onnx', '--fast']} run={fields => deployFiles(fields, actions)}>
-    <label>Files <input name="files" type="file" multiple required autofocus /></label>
-    <p class="dim">Choose the .onnx file together with its labels (.txt), settings (.yaml) and external weights, if it has any.</p>
-    <label>Name (optional) <input name="name" /></label>
-    <p class="dim">The default is the file’s name. To replace a model, enter its name. It keeps its other options, such as replicas.</p>
-    <label>Preprocessing
-      <select name="preprocess"><option value="">As the model states</option>{PREPROCESSING.map(([kind, text]) => <option key={kind} value={kind}>{kind}: {text}</option>)}</select>
-    </label>
-    <p class="dim">If the files do not say how images are prepared, choose how the model was trained. Otherwise it refuses images.</p>
-    <label>Results <select name="mode"><option value="fast">Fast, for cameras</option><option value="exact">Exactly reproducible</option></select></label>
-  </ActionForm>
-);
-
 function contentOf(form: Form, state: State, actions: Actions) {
   switch (form.kind) {
     case 'add-camera':
       return {title: 'Add a camera', body: <AddCamera state={state} />};
     case 'deploy':
       return {title: 'Deploy a model', body: <Deploy actions={actions} />};
+    case 'versions':
+      return {title: `Versions of ${form.model}`, body: <Versions model={form.model} actions={actions} />};
+    case 'client':
+      return {title: `Connect a client to ${form.model}`, body: <Client model={form.model} access={state.cluster?.status.access} />};
     case 'set-camera':
-      return {title: `Settings of ${form.camera.display_name || form.camera.name}`, body: <Settings state={state} camera={form.camera} />};
+      return {title: `Settings of ${titleOf(form.camera)}`, body: <Settings state={state} camera={form.camera} />};
     case 'switch-camera': {
       const {name} = form.camera;
       const [enabled, text] = form.camera.enabled === false
         ? ['on', 'The cluster reads this camera again.'] : ['off', 'The cluster stops reading this camera, and keeps its settings.'];
       const run = () => perform('set-camera', {name, enabled});
       return {
-        title: `Turn ${enabled} ${form.camera.display_name || name}`,
+        title: `Turn ${enabled} ${titleOf(form.camera)}`,
         body: <ActionForm submit={`Turn ${enabled}`} command={['camera', 'set', name, '--enabled', enabled]} run={run}><p>{text}</p></ActionForm>,
       };
     }
@@ -180,7 +160,7 @@ function contentOf(form: Form, state: State, actions: Actions) {
       const {name} = form.camera;
       const [verb, mute, text] = form.camera.mute ? ['Unmute', 'off', 'The webhook gets messages again.'] : ['Mute', 'on', 'The webhook gets no messages. Events are still recorded.'];
       const run = () => perform('set-camera', {name, mute});
-      return {title: `${verb} ${name}`, body: <ActionForm submit={verb} command={['camera', 'set', name, '--mute', mute]} run={run}><p>{text}</p></ActionForm>};
+      return {title: `${verb} ${titleOf(form.camera)}`, body: <ActionForm submit={verb} command={['camera', 'set', name, '--mute', mute]} run={run}><p>{text}</p></ActionForm>};
     }
     case 'forget-visits': {
       const {kind, name, visit} = form;
@@ -190,14 +170,16 @@ function contentOf(form: Form, state: State, actions: Actions) {
     case 'edit-camera': {
       const camera = state.reports.get(form.camera.name)?.camera ?? form.camera;
       const picture = state.pictures.get(pictureKeyOf(camera));
-      return {title: `Zones and lines of ${camera.display_name || camera.name}`, body: <ZoneEditor camera={camera} picture={picture} />};
+      return {title: `Zones and lines of ${titleOf(camera)}`, body: <ZoneEditor camera={camera} picture={picture} />};
     }
     case 'remove-camera':
-      return {title: `Remove ${form.camera.name}`, body: <RemoveCamera camera={form.camera} actions={actions} />};
+      return {title: `Remove ${titleOf(form.camera)}`, body: <RemoveCamera camera={form.camera} actions={actions} />};
     default: {
       const {kind, worker} = form;
+      const isLast = !state.cluster?.workers.some(other => other.id !== worker && takesWork(other));
       const [verb, options, text] = kind === 'drain'
-        ? ['Drain', [], 'Its partitions move to the other workers, so that you can stop it without interrupting a job.']
+        ? ['Drain', [], isLast ? <span class="warning">No other worker can take its partitions. Images will wait until you resume it or start another.</span>
+          : 'Its partitions move to the other workers, so that you can stop it without interrupting a job.']
         : ['Resume', ['--undo'], 'The worker may hold partitions again.'];
       const run = () => perform(kind, {name: worker});
       return {title: `${verb} ${worker}`, body: <ActionForm submit={verb} command={['drain', ...options, worker]} run={run}><p>{text}</p></ActionForm>};

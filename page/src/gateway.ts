@@ -29,12 +29,19 @@ async function post<Reply>(action: string, body?: BodyInit, headers = {}): Promi
   throw new Failure(String(reply.error).replace(/^hyps: /m, '').trim());
 }
 
+// A server that still has the page, but takes no login, is a broker. One that does not is away.
+async function checkServer() {
+  const response = await fetch('index.html', {cache: 'no-store'}).catch(() => undefined);
+  if (!response?.ok) throw new Unavailable('the gateway is unreachable; try again in a moment');
+}
+
 /** Returns a session, or nothing if only the broker has passwords here. */
 export async function startSession(name: string, password: string): Promise<Partial<User> | undefined> {
   useGatewayAt(location.host);
   try {
     return await post('log-in', undefined, {'Hyps-Login': asHeader({name, password})});
   } catch (error) {
+    if (error instanceof NoGateway) await checkServer();
     if (error instanceof NoGateway || error instanceof NotFound) return undefined;
     throw error;
   }
@@ -46,6 +53,7 @@ export async function claimLink(link: string): Promise<User> {
   try {
     return await post('log-in', undefined, {'Hyps-Login': asHeader({link})});
   } catch (error) {
+    if (error instanceof NoGateway) await checkServer();
     throw error instanceof NoGateway ? new Error('no gateway replied; a link needs the gateway’s port, 32168 by default') : error;
   }
 }

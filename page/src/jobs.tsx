@@ -2,9 +2,10 @@
 import {useRef} from 'preact/hooks';
 
 import type {Answer, Camera, Job, Point, Result, WholeJob} from './api';
-import type {Actions, State} from './state';
+import type {Actions, Cluster, State} from './state';
 import {Overlay} from './overlay';
 import {cropNotices, objectText, resultText} from './results';
+import {waitingText} from './waiting';
 import {duration, plural, time} from './words';
 
 export const outcome = (job: Pick<Job, 'state' | 'error'> & Result) => (job.state === 'failed' ? job.error : resultText(job) ?? job.state);
@@ -29,23 +30,23 @@ export function Outcome({job}: {job: WholeJob}) {
 const MOST_SHOWN = 8;
 
 // New jobs would push the focused one out, so the list stands still while the keyboard is in it.
-export function Jobs({state, actions}: {state: State; actions: Actions}) {
+export function Jobs({state, actions, cluster}: {state: State; actions: Actions; cluster: Cluster}) {
   const list = useRef<HTMLUListElement>(null);
   const shown = useRef<Job[]>([]);
-  const latest = state.cluster?.jobs.slice(0, MOST_SHOWN) ?? [];
-  const isHeld = state.opened || list.current?.querySelector(':focus-visible');
+  const latest = cluster.jobs.slice(0, MOST_SHOWN);
+  const isHeld = shown.current.length > 0 && (state.opened || list.current?.querySelector(':focus-visible'));
   shown.current = isHeld ? shown.current.map(old => latest.find(({job}) => job === old.job) ?? old) : latest;
-  if (shown.current.length === 0) return <p class="dim">No image has arrived yet.</p>;
+  if (shown.current.length === 0) return <p class="dim">{cluster.status.jobs_done + cluster.status.jobs_failed > 0 ? 'The hub keeps no job at present.' : 'No image has arrived yet.'}</p>;
   return (
     <ul class="jobs" ref={list}>
       {shown.current.map(job => (
         <li key={job.job} class={job.state}>
-          <button onClick={() => actions.open(job.job)} title={`Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`}>
+          <button onClick={() => actions.go({job: job.job})} title={`Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`}>
             {job.name || job.source || job.job}
           </button>
           <progress value={job.stored} max={Math.max(1, job.partitions)}
                     aria-label={`${job.stored} of ${plural(job.partitions, 'partition')} stored`} />
-          <span class="outcome">{job.recoveries > 0 && <b>↻ recovered: </b>}{outcome(job)}</span>
+          <span class="outcome">{job.recoveries > 0 && <b>↻ recovered: </b>}{job.in_doubt && <b class="bad">⚠ in doubt: </b>}{waitingText(job, cluster) ?? outcome(job)}</span>
           <span class="number">{job.state === 'done' ? duration(job.latency_ms) : ''}</span>
         </li>
       ))}

@@ -13,8 +13,11 @@ let current: User | undefined;
 
 export const currentUser = () => current;
 
-/** In a closed cluster, only a session allows actions. `access` is that of the hub's status. */
-export const lacksSession = (access?: string) => access !== undefined && access !== 'open' && access !== 'passwords' && !current?.session;
+/** Whether hyps itself issues the credentials. `access` is that of the hub's status. */
+export const isClosed = (access?: string) => access !== undefined && access !== 'open' && access !== 'passwords';
+
+/** In a closed cluster, only a session allows actions. */
+export const lacksSession = (access?: string) => isClosed(access) && !current?.session;
 
 export function savedUser(): User | undefined {
   try {

@@ -10,6 +10,7 @@ import type {Move} from './moves';
 import {Photo, Photos, PicturesOff} from './photo';
 import {featureMapOf, hasFeatureMaps, hasLayers, labelOf, layersOf, outputBytes, shapeText, shortName, stagesOf, type Stage} from './stages';
 import type {Actions, Cluster, Sent, State} from './state';
+import {waitingText} from './waiting';
 import {bytes, plural} from './words';
 
 // The first row and column hold the photo. A column of wires comes before each stage.
@@ -83,6 +84,7 @@ export function Network({state, actions, cluster, model}: {state: State; actions
   const sent = state.sent?.model === model?.name ? state.sent : undefined;
   const photos = state.photos.filter(photo => photo.model === model?.name);
   const step = useStep(stages, sent);
+  const waiting = sent?.whole && !state.isSilent ? waitingText(sent.whole, cluster) : undefined;
   const showsMaps = model && hasFeatureMaps(model) && state.picturesAllowed !== false;
 
   const {workers, status: {accelerators = []}} = cluster;
@@ -109,7 +111,7 @@ export function Network({state, actions, cluster, model}: {state: State; actions
       <div class="scroller">
         <div class={`network ${workers.length > 12 || copies.length > 60 ? 'many' : ''} ${showsMaps ? '' : 'no-maps'}`}
              style={{'--stages': stages.map(([first]) => `var(--wire) ${hasLayers(first) ? 'var(--stage)' : 'auto'}`).join(' ') || '1fr'}}>
-          {model && <Photo model={model.name} sent={sent} hasArrived={step >= stages.length} actions={actions} />}
+          {model && <Photo model={model.name} sent={sent} hasArrived={step >= stages.length && waiting === undefined} waiting={waiting} actions={actions} />}
           <ol class="stages">
             {stages.map((stage, i) => (
               <li key={stage[0].name} class="stage" style={{'--column': columnOf(i)}}>
@@ -131,13 +133,14 @@ export function Network({state, actions, cluster, model}: {state: State; actions
           {model && !state.isSilent && (
             <p class="route dim" style={{gridRow: hubRow}}>
               The hub takes images from <code>hyps/{model.name}/input</code>, relays the feature maps
-              {model.durability !== 'none' && ' and stores them as checkpoints'}, and publishes results on <code>hyps/{model.name}/output</code>.
+              {model.durability !== 'none' && ' and stores them as checkpoints'}, and publishes results on <code>hyps/{model.name}/output</code>.{' '}
+              <button class="link" onClick={() => actions.showForm({kind: 'client', model: model.name})}>Connect a client</button>
             </p>
           )}
           {sent && <Travellers stages={stages} step={step} sent={sent} />}
         </div>
       </div>
-      {photos.length > 1 && <Photos photos={photos} shown={sent} actions={actions} />}
+      {photos.length > 1 && <Photos photos={photos} shown={sent} cluster={cluster} actions={actions} />}
       {model?.problem && !state.isSilent && <p class="hint warning">{model.name}: <WithCode text={model.problem} /></p>}
       {model && (state.picturesAllowed === false ? <PicturesOff state={state} /> : sent?.mapsProblem && <p class="hint warning">{sent.mapsProblem}</p>)}
       {sent && partitions.filter(hasLayers).length === 1 && <p class="hint dim">This model is not split, so its feature maps stay inside one worker.</p>}

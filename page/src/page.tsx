@@ -1,6 +1,7 @@
 import type {ComponentChildren} from 'preact';
 import {useState} from 'preact/hooks';
 
+import {VIEWS} from './address';
 import {Cameras} from './cameras';
 import {WithCode} from './code';
 import {Counts, downloadCounts} from './counts';
@@ -9,12 +10,13 @@ import {Incidents, Votes} from './incidents';
 import {Jobs} from './jobs';
 import {lacksSession, savedUser} from './login';
 import {Network} from './network';
-import {VIEWS, type Actions, type Cluster, type State} from './state';
+import type {Actions, Cluster, State} from './state';
 import {Panel} from './panel';
 import {plainSource, ratesOf, sourcesOf} from './sources';
 import {Throughput} from './throughput';
 import {JobView} from './timeline';
 import {Filters, VisitPanel, Visits} from './visits';
+import {waitingText} from './waiting';
 import {plural} from './words';
 
 interface Props {
@@ -81,7 +83,7 @@ function Tabs({state, actions}: Props) {
   const hasCameraTabs = state.showsCameraTabs || state.cluster?.status.cameras || state.reports.size > 0 || state.latest.length > 0;
   return (
     <nav>
-      {VIEWS.slice(0, hasCameraTabs ? undefined : 1).map(view => <a key={view} href={`#${view}`} aria-current={view === state.view ? 'page' : undefined}>{view}</a>)}
+      {VIEWS.slice(0, hasCameraTabs ? undefined : 1).map(view => <a key={view} href={`#${view}`} aria-current={view === state.place.view ? 'page' : undefined}>{view}</a>)}
       {!hasCameraTabs && <button class="link" onClick={actions.showCameraTabs}>Show camera tabs</button>}
     </nav>
   );
@@ -92,6 +94,7 @@ function Head({state, actions}: Props) {
   const status = cluster?.status;
   const trouble = connection === 'lost' ? 'The broker is unreachable; reconnecting.' : problem || status?.problem;
   const failedCameras = status?.cameras?.failed ?? 0;
+  const awaited = cluster?.workers.filter(worker => worker.awaited).length ?? 0;
   const offlineGateways = status?.gateways?.filter(({online}) => !online).length ?? 0;
   return (
     <header class="head">
@@ -102,7 +105,8 @@ function Head({state, actions}: Props) {
         <ul class="summary">
           <li class="badge">{plural(status.workers_online, 'worker')} online</li>
           {status.workers_quarantined.length > 0 && <li class="badge bad">{status.workers_quarantined.length} of them quarantined</li>}
-          {status.workers_offline > 0 && <li class="badge bad">{status.workers_offline} offline</li>}
+          {awaited > 0 && <li class="badge">{awaited} not heard yet</li>}
+          {status.workers_offline > awaited && <li class="badge bad">{status.workers_offline - awaited} offline</li>}
           {failedCameras > 0 && <li class="badge bad">{plural(failedCameras, 'camera')} failed</li>}
           {offlineGateways > 0 && <li class="badge bad">{plural(offlineGateways, 'gateway')} offline</li>}
           {status.control && <li class="badge">{status.control.leader} leads</li>}
@@ -144,16 +148,16 @@ function CamerasView({state, actions, cluster}: Props & {cluster: Cluster}) {
 }
 
 function VisitsView({state, actions}: Props) {
-  const hasLines = state.counts.length > 0 || [...state.reports.values()].some(({camera}) => camera.lines);
+  const hasLines = state.counts?.length || [...state.reports.values()].some(({camera}) => camera.lines);
   return (
     <>
       <Section title="Visits" wide>
         <details open={innerWidth > 500}><summary>Filters</summary><Filters state={state} actions={actions} /></details>
         <Visits state={state} actions={actions} />
       </Section>
-      {hasLines && (
-        <Section title="Counts" wide extra={!state.visitFilter.since_unix_ms && <span class="dim">One week; set From for more</span>}
-                 button={{text: 'Download CSV', onClick: () => downloadCounts(state)}}><Counts state={state} /></Section>
+      {Boolean(hasLines) && (
+        <Section title="Counts" wide extra={!state.place.filter.since_unix_ms && <span class="dim">One week; set From for more</span>}
+                 button={state.counts && {text: 'Download CSV', onClick: () => downloadCounts(state)}}><Counts state={state} /></Section>
       )}
       {state.visit && <VisitPanel visit={state.visit} state={state} actions={actions} />}
     </>
@@ -163,33 +167,41 @@ function VisitsView({state, actions}: Props) {
 function ClusterView({state, actions, cluster}: Props & {cluster: Cluster}) {
   const {opened} = state;
   const {models} = cluster;
-  const model = models.find(({name}) => name === state.shown) ?? models[0];
+  const model = models.find(({name}) => name === state.place.model) ?? models[0];
   const choice = models.length > 1 && (
-    <select aria-label="Model" value={model?.name} onChange={event => actions.show(event.currentTarget.value)}>
+    <select aria-label="Model" value={model?.name} onChange={event => actions.go({model: event.currentTarget.value})}>
       {models.map(({name}) => <option key={name}>{name}</option>)}
     </select>
+  );
+  const versions = model?.revision && (
+    <button class="link" onClick={() => actions.showForm({kind: 'versions', model: model.name})}>Revision {model.revision.slice(0, 8)}</button>
   );
   const unknown = state.isSilent && <p class="dim">There are no figures while the hub is silent.</p>;
   const hasVotes = state.verdicts.length > 0;
   return (
     <>
-      <Section title="Network" wide extra={choice || <span>{model?.name}</span>}
+      <Section title="Network" wide extra={model && <span class="chosen">{choice || <span>{model.name}</span>}{versions}</span>}
                button={{text: 'Deploy model', onClick: () => actions.showForm({kind: 'deploy'})}}>
-        {!model && <p>No model is deployed: <code>hyps deploy MODEL.onnx</code></p>}
+        {!model && <p>No model is deployed. Click Deploy model, or run <code>hyps deploy MODEL.onnx</code>.</p>}
+        {model && state.place.model && state.place.model !== model.name && <p class="warning">No model is called {state.place.model}, so this is {model.name}.</p>}
         <Network state={state} actions={actions} cluster={cluster} model={model} />
       </Section>
       <Section title="Incidents"><Incidents state={state} cluster={cluster} /></Section>
-      <Section title="Throughput">{unknown || <Throughput state={state} cluster={cluster} />}</Section>
-      <Section title="Jobs" wide={!hasVotes}>{unknown || <Jobs state={state} actions={actions} />}</Section>
+      <Section title="Throughput">{unknown || <Throughput state={state} cluster={cluster} actions={actions} />}</Section>
+      <Section title="Jobs" wide={!hasVotes}>{unknown || <Jobs state={state} actions={actions} cluster={cluster} />}</Section>
       {hasVotes && <Section title="Votes"><Votes state={state} /></Section>}
-      {opened && <Panel title={opened.whole?.name || `Job ${opened.job}`} onClose={() => actions.open()}><JobView followed={opened} actions={actions} /></Panel>}
+      {opened && (
+        <Panel title={opened.whole?.name || `Job ${opened.job}`} onClose={() => actions.go({job: undefined})}>
+          <JobView followed={opened} waiting={opened.whole && waitingText(opened.whole, cluster)} actions={actions} />
+        </Panel>
+      )}
     </>
   );
 }
 
 export function Page({state, actions}: Props) {
   if (state.connection === 'password') return <Password state={state} actions={actions} />;
-  const {cluster, view} = state;
+  const {cluster, place: {view}} = state;
   if (!cluster || !view) {
     return <main><Head state={state} actions={actions} /><p role="status" class="wide">Looking for the hub…</p></main>;
   }

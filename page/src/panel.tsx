@@ -9,10 +9,14 @@ const GATEWAY_PORT = 32168;
 
 const closePanelOf = (element: Element | null) => element?.closest('dialog')?.close();
 
-// The browser keeps the focus inside, closes the panel on Escape, and then restores the focus.
+// The browser keeps the focus inside, closes the panel on Escape, and then restores the focus. Back only removes the panel.
 export function Panel({title, onClose, children}: {title: string; onClose(): void; children: ComponentChildren}) {
   const dialog = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+  useLayoutEffect(() => {
+    const opener = document.activeElement as HTMLElement | null;
+    dialog.current?.showModal();
+    return () => void setTimeout(() => document.activeElement === document.body && opener?.focus({preventScroll: true}));
+  }, []);
   return (
     <dialog ref={dialog} aria-labelledby="panel" onClose={onClose}>
       <header>
@@ -39,9 +43,16 @@ function Refusal({reason}: {reason: Error}) {
   );
 }
 
+// A pasted address or name often has spaces around it.
+function fieldsOf(form: HTMLFormElement): FormData {
+  const fields = new FormData();
+  for (const [key, value] of new FormData(form)) fields.append(key, typeof value === 'string' ? value.trim() : value);
+  return fields;
+}
+
 interface FormProps {
   submit: string;     // The button's text.
-  command: string[];  // The equivalent on the command line.
+  command: string[] | ((fields: FormData) => string[]);  // The equivalent on the command line.
   run(fields: FormData): Promise<string>;
   children: ComponentChildren;
 }
@@ -50,6 +61,10 @@ export function ActionForm({submit, command, run, children}: FormProps) {
   const [refusal, setRefusal] = useState<Error>();
   const [phase, setPhase] = useState<'editing' | 'running' | 'done'>('editing');
   const [message, setMessage] = useState('');
+  const [typed, setTyped] = useState(() => new FormData());
+  const form = useRef<HTMLFormElement>(null);
+  const readFields = () => void (refusal && form.current && setTyped(fieldsOf(form.current)));
+  useEffect(readFields, [refusal]);
   const button = useRef<HTMLButtonElement>(null);
   const reportLate = useContext(LateFailure);
   useEffect(() => void checkAccess().catch(error => error instanceof Unavailable || setRefusal(error)), []);
@@ -61,7 +76,7 @@ export function ActionForm({submit, command, run, children}: FormProps) {
     const dialog = button.current?.closest('dialog');
     setPhase('running');
     try {
-      setMessage(await run(new FormData(event.target as HTMLFormElement)));
+      setMessage(await run(fieldsOf(event.target as HTMLFormElement)));
       setPhase('done');
       button.current?.focus();
     } catch (error) {
@@ -71,13 +86,13 @@ export function ActionForm({submit, command, run, children}: FormProps) {
     }
   };
   return (
-    <form class="action" onSubmit={onSubmit}>
+    <form ref={form} class="action" onSubmit={onSubmit} onInput={readFields} onChange={readFields}>
       {refusal && <Refusal reason={refusal} />}
       {phase !== 'done' && children}
       {phase === 'editing' && message && <p class="output bad" role="alert">{message}</p>}
       <p class="output" role="status">{phase === 'done' ? message : phase === 'running' && 'Working…'}</p>
       {refusal
-        ? <div class="advice">An operator can run this command:<pre>{shellWords(['hyps', ...command])}</pre></div>
+        ? <div class="advice">An operator can run this command:<pre>{shellWords(['hyps', ...typeof command === 'function' ? command(typed) : command])}</pre></div>
         : <button ref={button} class="button primary" aria-disabled={phase === 'running'}>{phase === 'done' ? 'Done' : submit}</button>}
     </form>
   );

@@ -4,10 +4,11 @@ import {useEffect, useRef, useState} from 'preact/hooks';
 import {droppedFile, photosOf} from './dropped';
 import {Framed, Outcome, outcome} from './jobs';
 import {lacksSession} from './login';
-import type {Actions, Followed, Sent, State} from './state';
+import type {Actions, Cluster, Followed, Sent, State} from './state';
+import {waitingText} from './waiting';
 import {duration, plural} from './words';
 
-export function Photo({model, sent, hasArrived, actions}: {model: string; sent?: Sent; hasArrived: boolean; actions: Actions}) {
+export function Photo({model, sent, hasArrived, waiting, actions}: {model: string; sent?: Sent; hasArrived: boolean; waiting?: string; actions: Actions}) {
   const [isDragged, setDragged] = useState(false);
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -28,7 +29,7 @@ export function Photo({model, sent, hasArrived, actions}: {model: string; sent?:
       {!sent && <p><b>Drop a photo here</b> to follow it through the network.</p>}
       <figure>
         {sent?.url && <Framed key={sent.job} src={sent.url} answer={job?.answer} alt="the dropped photo" />}
-        <div role="status">{sent?.problem ? <p class="bad">{sent.problem}</p> : job && <Outcome job={job} />}</div>
+        <div role="status">{sent?.problem ? <p class="bad">{sent.problem}</p> : job ? <Outcome job={job} /> : waiting && <p class="warning">{waiting}</p>}</div>
       </figure>
       <p class="buttons">
         <label class={sent ? 'link' : 'button'}>
@@ -36,7 +37,7 @@ export function Photo({model, sent, hasArrived, actions}: {model: string; sent?:
           <input type="file" accept="image/*" multiple
                  onChange={({currentTarget: input}) => { actions.send(model, [...input.files ?? []].map(droppedFile)); input.value = ''; }} />
         </label>
-        {sent?.whole && <button class="link" onClick={() => actions.open(sent.job)}>Timeline</button>}
+        {sent?.whole && <button class="link" onClick={() => actions.go({job: sent.job})}>Timeline</button>}
         {job?.state === 'done' && <span class="dim">really took {duration(job.latency_ms)}</span>}
       </p>
     </div>
@@ -46,7 +47,7 @@ export function Photo({model, sent, hasArrived, actions}: {model: string; sent?:
 export const isFinished = ({problem, whole}: Followed) => Boolean(problem) || ['done', 'failed', 'superseded'].includes(whole?.state ?? '');
 
 // A click on a name sends that photo across the drawing.
-export function Photos({photos, shown, actions}: {photos: Sent[]; shown?: Sent; actions: Actions}) {
+export function Photos({photos, shown, cluster, actions}: {photos: Sent[]; shown?: Sent; cluster: Cluster; actions: Actions}) {
   const failed = photos.filter(({problem, whole}) => problem || whole?.state === 'failed');
   return (
     <div class="photos">
@@ -58,7 +59,7 @@ export function Photos({photos, shown, actions}: {photos: Sent[]; shown?: Sent; 
             <li key={job}>
               <button class="link" aria-pressed={photo === shown} onClick={() => actions.follow(photo)}>{name}</button>
               <span class={failed.includes(photo) ? 'bad' : ''}>
-                {problem ?? (whole ? outcome({...whole, ...whole.answer, state: whole.state, error: whole.error}) : 'waiting')}
+                {problem ?? (whole ? waitingText(whole, cluster) ?? outcome({...whole, ...whole.answer, state: whole.state, error: whole.error}) : 'waiting')}
               </span>
             </li>
           );

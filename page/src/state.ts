@@ -1,18 +1,17 @@
 // What the page shows, and what its parts may do.
-import type {Camera, Channel, Checkpoint, Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, Visit, WholeJob, Worker} from './api';
+import type {Place} from './address';
+import type {Camera, Channel, Checkpoint, Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, Version, Visit, WholeJob, Worker} from './api';
 import type {Dropped} from './dropped';
 import type {Move} from './moves';
 import type {Report} from './sources';
 import type {Tracks} from './tracks';
-import type {VisitFilter, VisitPage} from './visit';
-
-export const VIEWS = ['cluster', 'cameras', 'visits'] as const;
-export type View = typeof VIEWS[number];
+import type {VisitPage} from './visit';
 
 export type Form =
   | {kind: 'add-camera' | 'deploy'}
   | {kind: 'set-camera' | 'switch-camera' | 'mute-camera' | 'edit-camera' | 'remove-camera'; camera: Camera}
   | {kind: 'forget-visits'; name: string; visit: string}
+  | {kind: 'versions' | 'client'; model: string}
   | {kind: 'drain' | 'undrain'; worker: string};
 
 export interface Cluster {
@@ -35,17 +34,20 @@ export interface Sent extends Followed {
   model: string;
   name: string;
   url: string;
+  isDrawable?: boolean;  // The browser has been found to draw `url`, or it has been replaced.
   unsent?: File;  // It waits for its turn.
   maps: Map<string, Channel[]>;  // By tensor.
   mapsProblem?: string;
 }
 
+/** What the hub has not told yet is undefined, and never empty. */
 export interface State {
   connection: 'connecting' | 'connected' | 'lost' | 'password';
   problem: string;
   cluster?: Cluster;
   previous?: {workers: Worker[]; copies: Copy[]; at: number};  // for rates
   at: number;
+  changedAt: number;  // The time of the latest failure or recovery.
   gone: Set<string>;  // workers that the broker has just said to be gone
   incidents: Incident[];
   resultsPerSecond: number[];
@@ -53,9 +55,10 @@ export interface State {
   isSilent: boolean;  // The hub is not replying, so `cluster` is outdated.
   isHubDown?: boolean;
   plans: Map<string, Partition[]>;  // by id
-  shown?: string;                   // the model that was chosen
+  place: Place;
+  arrivals: number;  // It counts the changes of the filter that were not typed into its inputs.
   verdicts: Verdict[];
-  minutes: Minute[];
+  minutes?: Minute[];
   pictures: Map<string, Picture>;  // by model and source
   picturesAllowed?: boolean;
   reports: Map<string, Report>;  // by camera name
@@ -66,33 +69,29 @@ export interface State {
   opened?: Followed;
   form?: Form;
   failures: string[];  // Of actions whose panels had been closed.
-  cameraNames: string[];  // The hub knows also those that no gateway reports.
+  cameraNames?: string[];  // The hub knows also those that no gateway reports.
   tracks: Tracks;
   removed: Map<string, string | undefined>;  // The revisions of cameras that were removed here, by name.
-  view?: View;  // It is unknown until the address or the cluster suggests one.
   showsCameraTabs?: boolean;  // The user has asked for them or opened one of their addresses, or visits are stored.
-  visitFilter: VisitFilter;
-  visitPage: VisitPage;
+  visitPage?: VisitPage;
   visit?: Visit;  // It is open.
   eventPictures: Map<string, string>;  // The JPEGs of the visits' tiles, by event ID.
-  counts: CountedDay[];
+  counts?: CountedDay[];
 }
 
 export interface Actions {
+  go(step: Partial<Place>, how?: 'typing'): void;
   logIn(name: string, password: string): void;
   showLogin(): void;
   logOut(): void;
-  show(model: string): void;
   /** Performs a deployment, and then shows its model. */
   showAfter(deployment: () => Promise<string>, name: string): Promise<string>;
   send(model: string, photos: Dropped[]): void;
   follow(photo: Sent): void;
-  open(job?: string): void;
+  fetchVersions(model: string): Promise<Version[]>;
   fetchChannels(job: string, tensor: string): Promise<Channel[]>;
   showCameraTabs(): void;
   showForm(form?: Form): void;
   setFailures(failures: string[]): void;
   forget(camera: Camera): void;
-  filterVisits(filter: VisitFilter): void;
-  openVisit(visit?: Visit): void;
 }

@@ -33,6 +33,12 @@ export function spanOf({since_unix_ms, until_unix_ms}: Partial<VisitFilter>, now
   return {since, until, by: until - since <= 2 * DAY_MS + HOUR_MS ? 'hour' : 'day'};
 }
 
+/** The hub counts by the quarter of an hour. This returns the period that the counts cover, if it is longer than the span. */
+export function widerPeriodOf({since, until}: Span): [number, number] | undefined {
+  const [from, to] = [Math.floor(since / QUARTER_MS) * QUARTER_MS, Math.ceil(until / QUARTER_MS) * QUARTER_MS];
+  return since < until && (from < since || to > until) ? [from, to] : undefined;
+}
+
 const timeOf = (unixMs: number, by: Span['by']) => localInput(unixMs).replace(/T(\d+):.*/, by === 'hour' ? ' $1:00' : '');
 
 export function timesOf({since, until, by}: Span): string[] {

@@ -1,8 +1,6 @@
 // The chart of results, for the last two minutes or the last hour, with a mark at each failure.
-import {useState} from 'preact/hooks';
-
 import {numberedFailures} from './incidents';
-import type {Cluster, State} from './state';
+import type {Actions, Cluster, State} from './state';
 import {duration, plural} from './words';
 
 const MINUTES = 60;
@@ -13,8 +11,9 @@ export function axisLimit(value: number): number {
   return Math.ceil(value / step) * step;
 }
 
-export function Throughput({state: {minutes, resultsPerSecond, incidents}, cluster: {status}}: {state: State; cluster: Cluster}) {
-  const [isHour, setIsHour] = useState(false);
+export function Throughput({state, cluster: {status}, actions}: {state: State; cluster: Cluster; actions: Actions}) {
+  const {minutes, resultsPerSecond, incidents, place: {showsHour: isHour}} = state;
+  if (!minutes) return <p class="dim">Asking the hub…</p>;
   const counts = isHour ? Array.from({length: MINUTES}, (_, i) => minutes.find(({minutes_ago}) => minutes_ago === MINUTES - 1 - i)?.done ?? 0) : resultsPerSecond;
   const spanMinutes = isHour ? MINUTES : counts.length / 60;
   const limit = axisLimit(Math.max(2, ...counts));
@@ -22,13 +21,13 @@ export function Throughput({state: {minutes, resultsPerSecond, incidents}, clust
   const done = minutes.reduce((sum, minute) => sum + minute.done, 0);
   const failed = minutes.reduce((sum, minute) => sum + minute.failed, 0);
   const meanMs = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
-  const written = status.disk_written_bytes_per_day;
+  const written = status.disk_rate_unknown ? undefined : status.disk_written_bytes_per_day;
   return (
     <>
       <figure class="chart">
         <figcaption>
           Results per {isHour ? 'minute' : 'second'}{' '}
-          <button class="link" onClick={() => setIsHour(!isHour)}>Show {isHour ? 'two minutes' : 'the last hour'}</button>
+          <button class="link" onClick={() => actions.go({showsHour: !isHour})}>Show {isHour ? 'two minutes' : 'the last hour'}</button>
         </figcaption>
         <p class="axis vertical">{[limit, limit / 2, 0].map(tick => <span key={tick}>{tick}</span>)}</p>
         <div class="plot">
@@ -43,7 +42,7 @@ export function Throughput({state: {minutes, resultsPerSecond, incidents}, clust
       </figure>
       <p class="hint dim">
         {done + failed > 0 && `The last hour had ${plural(done, 'result')}${done > 0 ? `, in ${duration(meanMs)} on average` : ''}${failed > 0 ? `, and ${plural(failed, 'failed job')}` : ''}. `}
-        {done > 0 && written !== undefined && `At this rate, the hub writes ${(written / 1e9).toFixed(1)} GB per day.`}
+        {resultsPerSecond.some(Boolean) && written !== undefined && `At the rate of the last minutes, the hub writes ${(written / 1e9).toFixed(1)} GB per day.`}
       </p>
     </>
   );

@@ -29,7 +29,7 @@ export function rowsOf(spans: Span[]) {
 
 const markOf = ({failure, again, outcome, text}: Span) => (failure ? '✕' : again ? '↻' : text.startsWith('checkpoint') ? '◆' : outcome === 'agreed' ? '✓' : '');
 
-function Timeline({job}: {job: WholeJob}) {
+function Timeline({job, isExplained}: {job: WholeJob; isExplained: boolean}) {
   const end = Math.max(1, job.latency_ms, ...job.timeline.map(({ms}) => ms));
   const percent = (ms: number) => `${(100 * ms) / end}%`;
   const resumptions = job.timeline.filter(({event}) => event === 'resumed' || event === 'recovered');
@@ -55,7 +55,7 @@ function Timeline({job}: {job: WholeJob}) {
         <span>◆ The hub has stored this partition’s output, so it need not run again.</span>
         {resumptions.length > 0 && <span>┊ The job resumed here.</span>}
       </p>
-      {job.waits_for.length > 0 && <p class="warning">Waiting for {job.waits_for.join('; ')}</p>}
+      {job.waits_for.length > 0 && !isExplained && <p class="warning">Waiting for {job.waits_for.join('; ')}</p>}
     </div>
   );
 }
@@ -74,10 +74,10 @@ function CheckpointRow({job, checkpoint, actions}: {job: string; checkpoint: Che
   );
 }
 
-export const JobView = ({followed: {job, problem, whole, checkpoints = []}, actions}: {followed: Followed; actions: Actions}) => (
+export const JobView = ({followed: {job, problem, whole, checkpoints = []}, waiting, actions}: {followed: Followed; waiting?: string; actions: Actions}) => (
   <div class="job">
-    <div role="status">{whole && !problem ? <Outcome job={whole} /> : <p class={problem ? 'bad' : 'answer'}>{problem ?? 'waiting'}</p>}</div>
-    {whole && <Timeline job={whole} />}
+    <div role="status">{whole && !problem && !waiting ? <Outcome job={whole} /> : <p class={problem ? 'bad' : 'answer'}>{problem ?? waiting ?? 'Asking the hub…'}</p>}</div>
+    {whole && <Timeline job={whole} isExplained={Boolean(waiting)} />}
     {checkpoints.length > 0 && <h3 class="hint">Checkpoints</h3>}
     <ul class="checkpoints">{checkpoints.map(one => <CheckpointRow key={job + one.tensor} job={job} checkpoint={one} actions={actions} />)}</ul>
   </div>

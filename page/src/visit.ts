@@ -14,6 +14,7 @@ export interface VisitPage {
   visits: Visit[];
   more: boolean;
   problem?: string;
+  note?: string;  // Why nothing can match.
 }
 
 // Large and confident objects that the image's edge does not cut are the clearest.

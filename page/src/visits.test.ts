@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
 import type {CameraEvent, CountedDay, Visit} from './api';
-import {csvOf, rowsOf, spanOf, timesOf} from './tally';
+import {csvOf, rowsOf, spanOf, timesOf, widerPeriodOf} from './tally';
 import {byDay, coverOf, pathOf} from './visit';
 import {nameFor} from './words';
 
@@ -48,4 +48,10 @@ test('counts know the groups of the hub, and the hour that repeats', context => 
 test('a typed name becomes a valid one', () => {
   assert.deepEqual(['Door_1', 'Front Door', ' Haustür! ', '玄関'].map(name => nameFor(name, [])), ['Door_1', 'front-door', 'haustur', 'camera']);
   assert.equal(nameFor('裏口', ['camera']), 'camera-2');
+});
+
+test('counts cover whole quarters of an hour', () => {
+  const at = (time: string) => Date.parse(`2026-12-30T${time}`);
+  assert.deepEqual(widerPeriodOf({since: at('08:07'), until: at('08:08'), by: 'hour'}), [at('08:00'), at('08:15')]);
+  assert.equal(widerPeriodOf({since: at('08:15'), until: at('09:00'), by: 'hour'}), undefined);
 });

@@ -1,11 +1,12 @@
 // Shows a tile for each object that a camera has seen, with filters.
-import {useState} from 'preact/hooks';
+import {useMemo} from 'preact/hooks';
 
 import type {CameraEvent, Point, Visit} from './api';
 import {Framed} from './jobs';
 import type {Actions, State} from './state';
 import {Panel} from './panel';
 import {thenText} from './results';
+import {Unknown} from './unknown';
 import {byDay, coverOf, pathOf, startOfDay, type VisitFilter} from './visit';
 import {dateAndTime, directionName, duration, eventText, localInput, recheckText, time} from './words';
 
@@ -43,7 +44,7 @@ function Tile({visit, state, actions}: Props & {visit: Visit}) {
   const places = new Set(events.map(({zone, line, direction}) => (line ? `${line}: ${directionName(state.reports.get(first.camera)?.camera, line, direction)}` : zone)).filter(Boolean));
   return (
     <li class="visit" data-sequence={visit.sequence}>
-      <button onClick={() => actions.openVisit(visit)}>
+      <button onClick={() => actions.go({visit: visit.sequence})}>
         <span class="cropped" style={zoomOn(coverOf(visit))}><Picture event={coverOf(visit)} state={state} /></span>
         <b>{first.label}{first.recheck?.verdict === 'unchecked' && <span class="warning"> unchecked</span>}</b>
         {latestReading(visit) && <span>{latestReading(visit)}</span>}
@@ -60,7 +61,7 @@ function Tile({visit, state, actions}: Props & {visit: Visit}) {
 export function VisitPanel({visit, state, actions}: Props & {visit: Visit}) {
   const [first] = visit.events;
   return (
-    <Panel title={`${first.label} at ${cameraName(state, first.camera)}`} onClose={() => actions.openVisit()}>
+    <Panel title={`${first.label} at ${cameraName(state, first.camera)}`} onClose={() => actions.go({visit: undefined})}>
       <div class="whole-visit">
         <Picture event={coverOf(visit)} state={state} path={pathOf(visit)} />
         {first.recheck && <p>{recheckText(first.recheck)}</p>}
@@ -70,7 +71,8 @@ export function VisitPanel({visit, state, actions}: Props & {visit: Visit}) {
             <li key={event.id}><time>{dateAndTime(new Date(event.captured_unix_ms))}</time>{eventText(event, state.reports.get(event.camera)?.camera)}</li>
           ))}
         </ol>
-        <p><button class="link" onClick={() => { actions.openVisit(); actions.showForm({kind: 'forget-visits', name: first.camera, visit: String(visit.sequence)}); }}>Delete visit {visit.sequence}</button></p>
+        {visit.omitted && <p class="dim">The hub is being asked for {visit.omitted} more.</p>}
+        <p><button class="link" onClick={() => { actions.go({visit: undefined}); actions.showForm({kind: 'forget-visits', name: first.camera, visit: String(visit.sequence)}); }}>Delete visit {visit.sequence}</button></p>
       </div>
     </Panel>
   );
@@ -84,16 +86,13 @@ const PERIODS: Record<string, (now: Date) => [number?, number?]> = {
 };
 
 export function Filters({state, actions}: Props) {
-  const filter = state.visitFilter;
-  const narrow = (change: Partial<VisitFilter>) => actions.filterVisits({...filter, ...change, pages: []});
-  const events = state.visitPage.visits.map(visit => visit.events[0]);
+  const {filter} = state.place;
+  const narrow = (change: Partial<VisitFilter>, how?: 'typing') => actions.go({filter: {...filter, ...change, pages: []}}, how);
+  const events = state.visitPage?.visits.map(visit => visit.events[0]) ?? [];
   const cameras = [...new Set([...state.reports.keys(), ...events.map(({camera}) => camera), filter.name ?? ''])].filter(Boolean).sort();
-  // Only a button sets the two inputs, so that a half-typed year stays.
-  const [preset, setPreset] = useState({...filter, presses: 0});
-  const choose = ([since_unix_ms, until_unix_ms]: [number?, number?]) => {
-    narrow({since_unix_ms, until_unix_ms});
-    setPreset({...filter, since_unix_ms, until_unix_ms, presses: preset.presses + 1});
-  };
+  // Typing does not set the two inputs, so that a half-typed year stays.
+  const preset = useMemo(() => filter, [state.arrivals]);
+  const choose = ([since_unix_ms, until_unix_ms]: [number?, number?]) => narrow({since_unix_ms, until_unix_ms});
   return (
     <div class="filters" role="search">
       <label>Camera
@@ -104,12 +103,12 @@ export function Filters({state, actions}: Props) {
       </label>
       <label>Labels
         <input type="search" list="labels" placeholder="All, or person, car" value={filter.label ?? ''}
-               onInput={event => narrow({label: event.currentTarget.value || undefined})} />
+               onInput={event => narrow({label: event.currentTarget.value || undefined}, 'typing')} />
       </label>
       {([['From', 'since_unix_ms'], ['Until', 'until_unix_ms']] as const).map(([name, key]) => (
         <label key={key}>{name}
-          <input key={preset.presses} type="datetime-local" defaultValue={localInput(preset[key])}
-                 onInput={event => narrow({[key]: Math.max(Date.parse(event.currentTarget.value), 1) || undefined})} />
+          <input key={state.arrivals} type="datetime-local" defaultValue={localInput(preset[key])}
+                 onInput={event => narrow({[key]: Math.max(Date.parse(event.currentTarget.value), 1) || undefined}, 'typing')} />
         </label>
       ))}
       <datalist id="labels">{[...new Set(events.map(({label}) => label))].sort().map(label => <option key={label} value={label} />)}</datalist>
@@ -124,14 +123,16 @@ export function Filters({state, actions}: Props) {
 }
 
 export function Visits({state, actions}: Props) {
-  const {visitFilter: filter, visitPage: {visits, more, problem}} = state;
+  const {place: {filter}, visitPage} = state;
+  if (!visitPage || (state.isSilent && visitPage.visits.length === 0)) return <Unknown what="visits" state={state} />;
+  const {visits, more, problem, note} = visitPage;
   const {pages, ...conditions} = filter;
-  const turnTo = (other: number[]) => actions.filterVisits({...filter, pages: other});
+  const turnTo = (other: number[]) => actions.go({filter: {...filter, pages: other}});
   const last = visits.at(-1);
   return (
     <>
       {problem && <p class="warning">{problem}</p>}
-      {!problem && !last && <p class="dim">{Object.values(conditions).some(Boolean) ? 'No visit matches these filters.' : 'No camera has seen an object yet.'}</p>}
+      {!problem && !last && <p class="dim">{Object.values(conditions).some(Boolean) ? 'No visit matches these filters.' : 'No camera has seen an object yet.'} {note}</p>}
       {byDay(visits, new Date()).map(([day, own]) => (
         <div key={day}>
           <h3 class="day">{day}</h3>

@@ -33,6 +33,8 @@ export const dateAndTime = (at: Date) => `${at.toLocaleDateString('en-GB', {day:
 /** It names the day unless that is today. */
 export const moment = (unixMs: number) => (new Date(unixMs).toDateString() === new Date().toDateString() ? time : dateAndTime)(new Date(unixMs));
 
+export const titleOf = (camera: Camera) => camera.display_name || camera.name;
+
 export const directionName = (camera: Camera | undefined, line = '', direction = '') =>
   camera?.directions?.[line]?.split(',')[direction === 'left' || direction === 'up' ? 0 : 1] ?? direction;
 
@@ -57,10 +59,10 @@ export const rechecksText = ({per_minute, delay_ms, confirmed, rejected, late}: 
 export const localInput = (unixMs?: number) =>
   unixMs === undefined ? '' : new Date(unixMs - new Date(unixMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 
-/** A camera's name for topics. One that had to be changed avoids the `taken` names. */
-export function nameFor(typed: string, taken: string[]): string {
+/** A name for topics and commands. One that had to be changed avoids the `taken` names. */
+export function nameFor(typed: string, taken: string[], otherwise = 'camera'): string {
   if (/^[\w.-]+$/.test(typed)) return typed;
-  const plain = typed.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().replace(/[^\w.]+/g, '-').replace(/^-|-$/g, '').slice(0, 60) || 'camera';
+  const plain = typed.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().replace(/[^\w.]+/g, '-').replace(/^-|-$/g, '').slice(0, 60) || otherwise;
   let name = plain;
   for (let number = 2; taken.includes(name); number++) name = `${plain}-${number}`;
   return name;

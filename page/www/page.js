@@ -290,7 +290,8 @@
   var otherTabs = new BroadcastChannel("hyps-log-out");
   var current;
   var currentUser = () => current;
-  var lacksSession = (access) => access !== void 0 && access !== "open" && access !== "passwords" && !current?.session;
+  var isClosed = (access) => access !== void 0 && access !== "open" && access !== "passwords";
+  var lacksSession = (access) => isClosed(access) && !current?.session;
   function savedUser() {
     try {
       return JSON.parse(sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? "null") ?? void 0;
@@ -348,6 +349,7 @@
   var finding = (found) => found.track === void 0 ? `${nameOf(found)} ${share(found.probability ?? found.score ?? found.area ?? 0)}` : nameOf(found);
   var dateAndTime = (at) => `${at.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} ${time(at)}`;
   var moment = (unixMs) => (new Date(unixMs).toDateString() === (/* @__PURE__ */ new Date()).toDateString() ? time : dateAndTime)(new Date(unixMs));
+  var titleOf = (camera) => camera.display_name || camera.name;
   var directionName = (camera, line = "", direction = "") => camera?.directions?.[line]?.split(",")[direction === "left" || direction === "up" ? 0 : 1] ?? direction;
   function eventText({ event, label, track, zone, line, direction }, camera) {
     if (event === "update") return `${label} #${track} has a new reading`;
@@ -363,9 +365,9 @@
   }
   var rechecksText = ({ per_minute, delay_ms, confirmed, rejected, late }) => `${per_minute.toFixed(1)} rechecks per minute, delaying events by ${duration(delay_ms)}; ${confirmed} confirmed, ${rejected} rejected, ${late} late`;
   var localInput = (unixMs) => unixMs === void 0 ? "" : new Date(unixMs - new Date(unixMs).getTimezoneOffset() * 6e4).toISOString().slice(0, 16);
-  function nameFor(typed, taken) {
+  function nameFor(typed, taken, otherwise = "camera") {
     if (/^[\w.-]+$/.test(typed)) return typed;
-    const plain = typed.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().replace(/[^\w.]+/g, "-").replace(/^-|-$/g, "").slice(0, 60) || "camera";
+    const plain = typed.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().replace(/[^\w.]+/g, "-").replace(/^-|-$/g, "").slice(0, 60) || otherwise;
     let name = plain;
     for (let number = 2; taken.includes(name); number++) name = `${plain}-${number}`;
     return name;
@@ -393,11 +395,16 @@
     const Failure = response?.status === 429 || response?.status === 503 ? Unavailable : response?.status === 404 ? NotFound : Error;
     throw new Failure(String(reply.error).replace(/^hyps: /m, "").trim());
   }
+  async function checkServer() {
+    const response = await fetch("index.html", { cache: "no-store" }).catch(() => void 0);
+    if (!response?.ok) throw new Unavailable("the gateway is unreachable; try again in a moment");
+  }
   async function startSession(name, password) {
     useGatewayAt(location.host);
     try {
       return await post("log-in", void 0, { "Hyps-Login": asHeader({ name, password }) });
     } catch (error) {
+      if (error instanceof NoGateway) await checkServer();
       if (error instanceof NoGateway || error instanceof NotFound) return void 0;
       throw error;
     }
@@ -407,6 +414,7 @@
     try {
       return await post("log-in", void 0, { "Hyps-Login": asHeader({ link }) });
     } catch (error) {
+      if (error instanceof NoGateway) await checkServer();
       throw error instanceof NoGateway ? new Error("no gateway replied; a link needs the gateway’s port, 32168 by default") : error;
     }
   }
@@ -611,6 +619,354 @@
     }
   };
 
+  // src/moves.ts
+  function movesBetween(before, after, at) {
+    const keyOf2 = ({ plan, partition, worker }) => `${plan}/${partition}/${worker}`;
+    const [old, current2] = [new Set(before.map(keyOf2)), new Set(after.map(keyOf2))];
+    return before.filter((copy) => copy.worker && !current2.has(keyOf2(copy))).map(({ plan, partition, worker }) => ({ plan, partition, from: worker, to: after.find((copy) => copy.plan === plan && copy.partition === partition && !old.has(keyOf2(copy)))?.worker, at }));
+  }
+
+  // src/address.ts
+  var VIEWS = ["cluster", "cameras", "visits"];
+  var MAX_UNIX_MS = 864e13;
+  var numberIn = (text) => /^\d+$/.test(text ?? "") && Number(text) <= MAX_UNIX_MS && Number(text) || void 0;
+  function placeOf({ search, hash }) {
+    const query = new URLSearchParams(search);
+    const text = (key) => query.get(key) || void 0;
+    const [kind, name] = hash.slice(1).split("/");
+    return {
+      view: kind === "job" ? "cluster" : kind === "visit" ? "visits" : VIEWS.find((view) => view === kind),
+      job: kind === "job" && name ? name : void 0,
+      visit: kind === "visit" ? numberIn(name) : void 0,
+      model: text("model"),
+      showsHour: text("chart") === "hour",
+      filter: {
+        name: text("camera"),
+        label: text("label"),
+        state: text("state") === "rejected" ? "rejected" : void 0,
+        since_unix_ms: numberIn(text("from")),
+        until_unix_ms: numberIn(text("until")),
+        pages: (text("before") ?? "").split("-").flatMap((page) => numberIn(page) ?? [])
+      }
+    };
+  }
+  function addressOf({ view, job, visit, model, showsHour, filter }) {
+    const choices = {
+      model,
+      chart: showsHour && "hour",
+      camera: filter.name,
+      label: filter.label,
+      state: filter.state,
+      from: filter.since_unix_ms,
+      until: filter.until_unix_ms,
+      before: filter.pages.join("-")
+    };
+    const query = new URLSearchParams(Object.entries(choices).flatMap(([key, value]) => value ? [[key, String(value)]] : [])).toString();
+    const fragment = job ? `job/${job}` : visit ? `visit/${visit}` : view;
+    return `${query && `?${query}`}${fragment ? `#${fragment}` : ""}`;
+  }
+
+  // src/tracks.ts
+  var MAX_RESULTS = 200;
+  var MAX_FOLLOWED_FPS = 60;
+  var Tracks = class {
+    byJob = /* @__PURE__ */ new Map();
+    add({ job, detections }, shown) {
+      if (!detections) return;
+      this.byJob.delete(job);
+      this.byJob.set(job, detections);
+      for (const oldest of this.byJob.keys()) {
+        if (this.byJob.size <= MAX_RESULTS) break;
+        if (!shown.some((answer) => answer.job === oldest)) this.byJob.delete(oldest);
+      }
+    }
+    of(answer) {
+      const detections = this.byJob.get(answer.job);
+      return detections && { ...answer, detections };
+    }
+  };
+
+  // src/store.ts
+  var state = {
+    connection: "connecting",
+    problem: "",
+    at: 0,
+    changedAt: 0,
+    gone: /* @__PURE__ */ new Set(),
+    isSilent: false,
+    incidents: [],
+    resultsPerSecond: [],
+    moves: [],
+    plans: /* @__PURE__ */ new Map(),
+    place: { filter: { pages: [] } },
+    arrivals: 0,
+    photos: [],
+    failures: [],
+    verdicts: [],
+    pictures: /* @__PURE__ */ new Map(),
+    reports: /* @__PURE__ */ new Map(),
+    latest: [],
+    recent: [],
+    tracks: new Tracks(),
+    removed: /* @__PURE__ */ new Map(),
+    eventPictures: /* @__PURE__ */ new Map()
+  };
+  var draw = () => {
+  };
+  var isDrawing = false;
+  var onChange = (listener) => void (draw = listener);
+  function change(news = {}) {
+    Object.assign(state, news);
+    if (isDrawing) return;
+    isDrawing = true;
+    requestAnimationFrame(() => {
+      isDrawing = false;
+      draw();
+    });
+  }
+
+  // src/polling.ts
+  var HIDDEN_MS = 5e3;
+  var hub;
+  var useHub = (next) => void (hub = next);
+  var runs = /* @__PURE__ */ new Map();
+  var pollNow = (poll) => poll ? runs.get(poll)?.() : runs.forEach((run) => run());
+  function repeat(poll, pauseMs) {
+    let timer;
+    let isRunning = false;
+    let again = false;
+    const run = async () => {
+      clearTimeout(timer);
+      again = isRunning;
+      if (isRunning) return;
+      isRunning = true;
+      const asked = hub;
+      if (state.connection === "connected") await poll().catch((error) => asked.isClosed || change({ problem: error.message }));
+      isRunning = false;
+      const ms = typeof pauseMs === "number" ? pauseMs : pauseMs();
+      timer = setTimeout(run, again ? 0 : Math.max(ms, document.hidden ? HIDDEN_MS : 0));
+    };
+    runs.set(poll, run);
+    run();
+  }
+
+  // src/navigation.ts
+  function followAddress(isTyped = false) {
+    const former = state.place;
+    const read = placeOf(location);
+    const keepsFilter = JSON.stringify(read.filter) === JSON.stringify(former.filter);
+    const place = { ...read, view: read.view ?? former.view, filter: keepsFilter ? former.filter : read.filter };
+    if (!keepsFilter) change({ visitPage: void 0, arrivals: state.arrivals + (isTyped ? 0 : 1) });
+    if (place.filter.since_unix_ms !== former.filter.since_unix_ms || place.filter.until_unix_ms !== former.filter.until_unix_ms) change({ counts: void 0 });
+    if (place.job !== former.job) change({ opened: place.job ? { job: place.job } : void 0 });
+    if (place.visit !== former.visit) change({ visit: state.visitPage?.visits.find(({ sequence }) => sequence === place.visit) });
+    if (place.view !== former.view || place.job || place.visit) change({ form: void 0 });
+    if (place.view && place.view !== "cluster") change({ showsCameraTabs: true });
+    change({ place });
+    pollNow();
+  }
+  function go(step, how = "step") {
+    const address = location.pathname + addressOf({ ...state.place, ...step });
+    const isNew = address !== location.pathname + location.search + location.hash;
+    history[how === "step" && isNew ? "pushState" : "replaceState"](null, "", address);
+    followAddress(how === "typing");
+  }
+
+  // src/sources.ts
+  var MAX_SOURCES = 24;
+  var SILENT_MS = 5e3;
+  var FORGET_MS = 6e4;
+  var IDLE_MS = 1e4;
+  var keyOf = ({ model, source }) => `${model}/${source}`;
+  var pictureKeyOf = ({ model, name }) => keyOf({ model, source: name });
+  var hasSameView = (before, after) => after.enabled !== false && before.url === after.url && before.rotation === after.rotation;
+  var LIMITS = { workers: "the workers", decoding: "video decoding", hub: "the hub’s processor", link: "the hub’s network link" };
+  function ratesOf({ asked_fps, computed_fps = 0, reused_fps = 0, limited_by = "" }) {
+    if (!asked_fps) return "";
+    const limit = LIMITS[limited_by] ? `; limited by ${LIMITS[limited_by]}` : "";
+    return `${asked_fps.toFixed(1)} fps asked for, ${computed_fps.toFixed(1)} computed, ${reused_fps.toFixed(1)} reused${limit}`;
+  }
+  function latestPerSource(jobs) {
+    const oldestFirst = jobs.filter((job) => job.source && job.state === "done").sort((a4, b) => a4.finished_unix_ms - b.finished_unix_ms);
+    return [...new Map(oldestFirst.map((job) => [keyOf(job), job])).values()].sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms).slice(0, MAX_SOURCES);
+  }
+  function plainSource(job, recent, hubUnixMs) {
+    const key = keyOf(job);
+    const times = recent.filter((other) => keyOf(other) === key).map((other) => other.finished_unix_ms).slice(0, 20);
+    const interval = times.length > 1 ? (Math.max(...times) - Math.min(...times)) / (times.length - 1) : 0;
+    const ageMs = Math.max(0, hubUnixMs - job.finished_unix_ms);
+    const isIdle = ageMs > Math.max(IDLE_MS, 3 * interval);
+    return { key, name: job.source ?? "", model: job.model, health: isIdle ? "idle" : "online", ageMs, fps: interval && !isIdle ? 1e3 / interval : void 0 };
+  }
+  function sourcesOf(plain, reports, now) {
+    const managed = reports.filter(({ at }) => now - at < FORGET_MS).map(({ camera, at }) => {
+      const { name, display_name, model, age_ms, measured_fps } = camera;
+      const isSilent = now - at > SILENT_MS;
+      return {
+        key: keyOf({ model, source: name }),
+        name: display_name || name,
+        model,
+        camera,
+        health: isSilent ? "silent" : camera.state,
+        fps: isSilent ? void 0 : measured_fps,
+        ageMs: age_ms !== void 0 && isSilent ? age_ms + now - at : age_ms
+      };
+    });
+    const others = plain.filter(({ key }) => !managed.some((source) => source.key === key));
+    return [managed, others].flatMap((sources) => sources.sort((a4, b) => a4.name.localeCompare(b.name)));
+  }
+
+  // src/poll_cluster.ts
+  var MOVES_MS = 6e4;
+  var MAX_INCIDENTS = 100;
+  var RECENT_JOBS = 100;
+  var noteSources = (jobs) => change({ latest: latestPerSource([...state.latest, ...jobs.filter((job) => !job.from_gateway)]) });
+  async function lookAtRecentJobs() {
+    const { jobs } = await hub.ask("jobs", { state: "done", most: RECENT_JOBS });
+    change({ recent: jobs });
+    noteSources(jobs);
+  }
+  var askForIncidents = () => hub.ask("incidents").then(({ incidents }) => incidents, () => state.incidents);
+  async function withOlder(latest) {
+    const oldest = latest.at(-1);
+    const index = state.incidents.findIndex(({ unix_ms, text }) => unix_ms === oldest?.unix_ms && text === oldest.text);
+    return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MAX_INCIDENTS);
+  }
+  async function lookAtCluster() {
+    const overview = await hub.ask("overview").catch((error) => {
+      change({ isSilent: true });
+      throw error;
+    });
+    const { workers, models, partitions, status } = overview;
+    const jobs = overview.jobs.sort((a4, b) => (b.finished_unix_ms ?? Infinity) - (a4.finished_unix_ms ?? Infinity) || 0);
+    workers.sort((a4, b) => a4.id.localeCompare(b.id, "en", { numeric: true }));
+    const cluster = { workers, models, copies: partitions, jobs, status };
+    if (!state.cluster) await lookAtRecentJobs();
+    noteSources(jobs);
+    const incidents = await withOlder(overview.incidents);
+    const now = performance.now();
+    const moves = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({ at }) => now - at < MOVES_MS)];
+    if (!state.place.view) go({ view: status.cameras ? "cameras" : "cluster" }, "correction");
+    if (state.isSilent) pollNow(lookAtHour);
+    const previous = state.cluster && { workers: state.cluster.workers, copies: state.cluster.copies, at: state.at };
+    change({ cluster, previous, at: now, gone: /* @__PURE__ */ new Set(), problem: "", isSilent: false, isHubDown: false });
+    change({ incidents, moves, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second });
+    for (const plan of state.plans.keys()) {
+      if (!models.some((model) => model.plan === plan)) state.plans.delete(plan);
+    }
+    for (const { name, plan } of models) {
+      if (!plan || state.plans.has(plan)) continue;
+      const model = await hub.ask("model", { name });
+      if (model.plan_json) state.plans.set(model.plan, model.plan_json.partitions);
+      change();
+    }
+  }
+  async function lookAtHour() {
+    const { minutes } = await hub.ask("hour");
+    change({ minutes });
+  }
+
+  // src/connection.ts
+  var RETRY_MS = 1500;
+  var isLoggingIn = false;
+  var explanation;
+  function explainRefusal() {
+    explanation ??= checkAccess().catch(({ message }) => message.includes("dashboard_origins") && change({ problem: sentence(message) }));
+  }
+  var refusalOf = (user) => user?.session ? "Your session has ended. Log in again." : user ? "The broker refuses this name or password." : "";
+  function connect(user, refusal = refusalOf(user)) {
+    hub?.close();
+    if (!user) change({ connection: "connecting" });
+    const url = `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}${location.pathname.replace(/[^/]*$/, "")}`;
+    useHub(new Hub(url, {
+      connected: (host) => {
+        saveUser(user);
+        if (user?.session) useGatewayAt(host);
+        change({ connection: "connected", picturesAllowed: void 0 });
+        pollNow();
+      },
+      disconnected: () => {
+        if (state.connection === "connecting") explainRefusal();
+        else if (state.connection !== "password") change({ connection: "lost", isSilent: true });
+      },
+      refused: () => {
+        saveUser();
+        change({ connection: "password", problem: refusal });
+      },
+      result: (result) => {
+        const shown = [...state.pictures.values()];
+        state.tracks.add(result, shown);
+        if (shown.some(({ job }) => job === result.job)) change();
+      },
+      camera: (camera) => {
+        if (state.removed.has(camera.name) && state.removed.get(camera.name) === camera.revision) return;
+        state.removed.delete(camera.name);
+        if (!hasSameView(state.reports.get(camera.name)?.camera ?? camera, camera)) state.pictures.delete(pictureKeyOf(camera));
+        state.reports.set(camera.name, { camera, at: performance.now() });
+      },
+      status: (service, id, online) => {
+        if (service === "worker" && !online) change({ gone: /* @__PURE__ */ new Set([...state.gone, id]) });
+        if (service === "hub") change(online ? { isHubDown: false, picturesAllowed: void 0 } : { isHubDown: true, isSilent: true });
+      },
+      changed: () => {
+        state.changedAt = performance.now();
+        pollNow(lookAtCluster);
+      }
+    }, user));
+  }
+  async function logIn(name, password) {
+    if (isLoggingIn) return;
+    isLoggingIn = true;
+    change({ problem: "" });
+    try {
+      const session = await startSession(name, password);
+      if (session?.session) rememberSession(session.session);
+      connect({ name, ...session ?? { password } });
+    } catch (error) {
+      const problem = sentence(error.message);
+      if (error instanceof Unavailable) change({ problem });
+      else connect({ name, password }, problem);
+    }
+    isLoggingIn = false;
+  }
+  async function logInWith(link) {
+    hub?.close();
+    change({ connection: "connecting", problem: "" });
+    try {
+      const user = await claimLink(link);
+      saveUser(user);
+      connect(user);
+    } catch (error) {
+      const problem = sentence(error.message);
+      if (error instanceof Unavailable) {
+        change({ problem });
+        setTimeout(logInWith, RETRY_MS, link);
+      } else if (savedUser()) {
+        connect(savedUser(), problem);
+      } else {
+        change({ connection: "password", problem });
+      }
+    }
+  }
+  function takeLink() {
+    const link = location.hash.match(/^#login=(.*)$/)?.[1];
+    if (link === void 0) return false;
+    history.replaceState(null, "", location.pathname + location.search + (state.place.view ? `#${state.place.view}` : ""));
+    logInWith(link);
+    return true;
+  }
+  function leave() {
+    hub.close();
+    saveUser();
+    location.reload();
+  }
+  async function logOut() {
+    await Promise.allSettled(takeSessions().map(endSession));
+    saveUser();
+    logOutOtherTabs();
+    leave();
+  }
+
   // node_modules/preact/hooks/dist/hooks.mjs
   var t2;
   var r2;
@@ -763,100 +1119,59 @@
     return "function" == typeof t3 ? t3(n2) : t3;
   }
 
-  // src/stages.ts
-  function stagesOf(partitions) {
-    const stages = [];
-    const stageOf = /* @__PURE__ */ new Map();
-    for (const partition of partitions) {
-      const index = 1 + Math.max(-1, ...partition.inputs.map(({ name }) => stageOf.get(name) ?? -1));
-      partition.outputs.forEach(({ name }) => stageOf.set(name, index));
-      stages[index] = [...stages[index] ?? [], partition];
+  // src/dropped.ts
+  var isPhoto = (file) => file.type.startsWith("image/") || /\.(hei[cf]|tiff?|webp|p[bgpn]m)$/i.test(file.name);
+  var droppedFile = (file) => ({ name: file.name, file });
+  async function entriesOf(folder) {
+    const reader = folder.createReader();
+    const entries = [];
+    for (; ; ) {
+      const some = await new Promise((resolve, reject) => reader.readEntries(resolve, reject));
+      if (some.length === 0) return entries.sort((a4, b) => a4.name.localeCompare(b.name, "en", { numeric: true }));
+      entries.push(...some);
     }
-    return stages;
   }
-  var hasLayers = ({ kind }) => ["vertical", "horizontal", "tile"].includes(kind);
-  var layersOf = (partitions) => [...new Set(partitions.filter(hasLayers).flatMap(({ layers }) => layers))];
-  function shortName(layer, all) {
-    const name = layer.replace(/^\/(.+)\/[^/]+$/, "$1");
-    const prefixes = [...name.matchAll(/[./](?=\D)/g)].map(({ index }) => name.slice(0, index + 1));
-    const isCommon = (prefix) => all.filter((other) => other.replace(/^\//, "").startsWith(prefix)).length > Math.max(1, all.length / 2);
-    return name.slice(prefixes.findLast((prefix) => !/\d[./]$/.test(prefix) && isCommon(prefix))?.length);
+  async function photosIn(entry) {
+    const name = entry.fullPath.slice(1);
+    try {
+      if (entry.isDirectory) {
+        const visible = (await entriesOf(entry)).filter((one) => !one.name.startsWith("."));
+        return (await Promise.all(visible.map(photosIn))).flat();
+      }
+      const file = await new Promise((resolve, reject) => entry.file(resolve, reject));
+      return isPhoto(file) ? [{ name, file }] : [];
+    } catch {
+      return [{ name, problem: `The browser cannot read ${name}.` }];
+    }
   }
-  var ROLES = { ingest: "decode", report: "result", join: "merge" };
-  function labelOf(partition, all) {
-    if (!hasLayers(partition) || partition.layers.length === 0) return ROLES[partition.kind] ?? partition.name;
-    const [first, last] = [0, -1].map((end) => 1 + all.indexOf(partition.layers.at(end) ?? ""));
-    return first === last ? `layer ${first}` : `layers ${first}–${last}`;
-  }
-  var hasFeatureMaps = ({ partitions, windows, then }) => partitions > 3 && !windows && !then;
-  var areaOf = ({ shape }) => shape.slice(2).reduce((area, side) => area * side, 1);
-  var featureMapOf = (partition) => hasLayers(partition) ? partition.outputs.filter(({ name }) => !name.startsWith("@")).sort((a4, b) => areaOf(b) - areaOf(a4))[0] : void 0;
-  var shapeText = ({ shape }) => shape.length > 2 ? shape.slice(1).join("×") : `${shape.at(-1) ?? 1} values`;
-  var elementBytes = (type) => Number(type.match(/\d+/)?.[0] ?? 8) / 8;
-  var outputBytes = (stage) => stage.flatMap(({ outputs }) => outputs).reduce((sum, { type, shape }) => sum + shape.reduce((size, side) => size * side, elementBytes(type)), 0);
-
-  // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
-  var f3 = /* @__PURE__ */ Symbol.for("pv");
-  var o3 = 0;
-  function a3(t3, e3, n2, u3, a4, i3) {
-    e3 || (e3 = {});
-    var c3, l3, p3 = e3;
-    if ("ref" in p3 && "function" != typeof t3) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
-    var s3 = { type: t3, props: p3, key: n2, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
-    return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
-  }
-
-  // src/maps.tsx
-  var MAPS_PER_STAGE = 4;
-  var shadesOf = ({ pixels }) => new Set(atob(pixels)).size;
-  var byDetail = (channels) => channels.toSorted((a4, b) => shadesOf(b) - shadesOf(a4));
-  var missingMaps = (stages, { maps, checkpoints = [] }) => stages.flatMap((stage) => stage.slice(0, MAPS_PER_STAGE)).flatMap((partition) => featureMapOf(partition)?.name ?? []).filter((name) => !maps.has(name) && checkpoints.some(({ tensor, kept }) => kept && tensor === name));
-  var channelsOf = (partition, sent) => sent.maps.get(featureMapOf(partition)?.name ?? "") ?? [];
-  var colourOf = (shade) => [20 + shade ** 2 / 278, 24 + 0.85 * shade, 70 + 110 * Math.sin(shade / 81), 255];
-  function Plane({ channel: { index, width, height, pixels } }) {
-    const canvas = _2(null);
-    d2(() => {
-      const rgba = [...atob(pixels)].flatMap((byte) => colourOf(byte.charCodeAt(0)));
-      canvas.current?.getContext("2d")?.putImageData(new ImageData(new Uint8ClampedArray(rgba), width, height), 0, 0);
-    }, [pixels, width, height]);
-    return /* @__PURE__ */ a3("canvas", { ref: canvas, width, height, role: "img", "aria-label": `Channel ${index}`, title: `Channel ${index}` });
-  }
-
-  // src/moves.ts
-  function movesBetween(before, after, at) {
-    const keyOf2 = ({ plan, partition, worker }) => `${plan}/${partition}/${worker}`;
-    const [old, current2] = [new Set(before.map(keyOf2)), new Set(after.map(keyOf2))];
-    return before.filter((copy) => copy.worker && !current2.has(keyOf2(copy))).map(({ plan, partition, worker }) => ({ plan, partition, from: worker, to: after.find((copy) => copy.plan === plan && copy.partition === partition && !old.has(keyOf2(copy)))?.worker, at }));
-  }
-
-  // src/filter.ts
-  var GROUPS = new Map(Object.entries({
-    person: "person,people,pedestrian",
-    vehicle: "bicycle,car,motorcycle,motorbike,bus,truck,van",
-    animal: "bird,cat,dog,horse,sheep,cow,elephant,bear,zebra,giraffe,deer,fox"
-  }));
-  var EDGE = 0.021;
-  var MARGIN = 1e-6;
-  var clamp = (fraction) => Math.min(Math.max(fraction, MARGIN), 1 - MARGIN);
-  function encloses(polygon, [x3, y3]) {
-    const crossings = polygon.filter(([bx, by], i3) => {
-      const [ax, ay] = polygon.at(i3 - 1) ?? [bx, by];
-      return ay > y3 !== by > y3 && x3 < ax + (bx - ax) * (y3 - ay) / (by - ay);
+  async function photosOf(transfer) {
+    const found = [...transfer.items].map(async (item) => {
+      const [entry, file] = [item.webkitGetAsEntry(), item.getAsFile()];
+      if (!entry?.isDirectory) return file ? [droppedFile(file)] : [];
+      const photos = await photosIn(entry);
+      return photos.length > 0 ? photos : [{ name: entry.name, problem: `The folder ${entry.name} has no photos.` }];
     });
-    return crossings.length % 2 === 1;
+    return (await Promise.all(found)).flat();
   }
-  var namesOf = ({ label, id }) => (label || String(id)).replace(/[A-Z]/g, (letter) => letter.toLowerCase()).split(",").map((name) => name.trim());
-  function filtered(answer, { zones, thresholds, only, masks = {}, applies_to = {} }) {
-    const { picture, top: top2, detections } = answer;
-    const isAmong = (found, wanted) => !wanted || wanted.flatMap((name) => [name, ...GROUPS.get(name)?.split(",") ?? []]).some((name) => namesOf(found).includes(name));
-    const counts = (found) => namesOf(found).every((name) => (found.probability ?? found.score ?? 0) >= (thresholds[name] ?? 0)) && isAmong(found, only);
-    const labelsOf2 = new Map(Object.entries(applies_to).map(([shape, label]) => [shape, namesOf({ id: 0, label })]));
-    const isIn = (polygons, found, lowest = 1, { box } = found) => box && picture && Object.entries(polygons).some(
-      ([name, polygon]) => isAmong(found, labelsOf2.get(name)) && encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))])
-    );
-    const isWatched = (found) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found) || isIn(zones, found, 1 - EDGE));
-    return { ...answer, top: top2?.[0] && !counts(top2[0]) ? [] : top2, detections: detections?.filter((found) => counts(found) && isWatched(found)) };
+  var MAX_SENT_BYTES = 16 * 2 ** 20;
+  var MAX_SHRUNK_SIDE = 4096;
+  async function shrink(file) {
+    const photo = await createImageBitmap(file);
+    const scale = Math.min(1, MAX_SHRUNK_SIDE / Math.max(photo.width, photo.height));
+    const canvas = new OffscreenCanvas(Math.ceil(photo.width * scale), Math.ceil(photo.height * scale));
+    const context = Object.assign(canvas.getContext("2d"), { fillStyle: "white", imageSmoothingQuality: "high" });
+    context.fillRect(0, 0, canvas.width, canvas.height);
+    context.drawImage(photo, 0, 0, canvas.width, canvas.height);
+    photo.close();
+    return canvas.convertToBlob({ type: "image/jpeg", quality: 0.9 });
   }
+  async function bytesToSend(file, name) {
+    const fitting = file.size <= MAX_SENT_BYTES ? file : await shrink(file).catch(() => file);
+    if (fitting.size > MAX_SENT_BYTES) throw new Error(`${name} exceeds ${bytes(MAX_SENT_BYTES)}, and this browser cannot shrink it. Save it as a JPEG.`);
+    return fitting.arrayBuffer().catch(() => Promise.reject(new Error(`The browser cannot read ${name}.`)));
+  }
+  var canDraw = (src) => Object.assign(new Image(), { src }).decode().then(() => true, () => false);
+  var blankPicture = ({ width, height }) => `data:image/svg+xml,${encodeURIComponent(`<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" style="background:#555"/>`)}`;
 
   // src/results.ts
   var quoted = (text) => text ? `“${text}”` : "no text";
@@ -876,16 +1191,27 @@
   var nestedBoxes = ({ then = {} }) => Object.values(then).flatMap(({ detections = [] }) => detections).flatMap((inner) => [inner, ...nestedBoxes(inner)]);
   var cropNotices = ({ crops = {} }) => Object.entries(crops).filter(([, { omitted }]) => omitted > 0).map(([model, { limit, omitted }]) => `${model} skipped ${plural(omitted, "object")}, because its limit is ${plural(limit, "crop")} per image.`);
 
+  // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
+  var f3 = /* @__PURE__ */ Symbol.for("pv");
+  var o3 = 0;
+  function a3(t3, e3, n2, u3, a4, i3) {
+    e3 || (e3 = {});
+    var c3, l3, p3 = e3;
+    if ("ref" in p3 && "function" != typeof t3) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
+    var s3 = { type: t3, props: p3, key: n2, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
+    return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
+  }
+
   // src/overlay.tsx
   var MAX_OUTLINED = 300;
   var MAX_DETAILED = 20;
   var LIMBS = [[0, 1], [0, 2], [1, 3], [2, 4], [5, 6], [5, 7], [7, 9], [6, 8], [8, 10], [5, 11], [6, 12], [11, 12], [11, 13], [13, 15], [12, 14], [14, 16]];
-  var colourOf2 = ({ id, track }) => `hsl(${(50 + (track ?? id) * 137) % 360} 100% 72%)`;
-  function stripesOf({ box: [x1, y1, x22, y22], width, height, runs }) {
+  var colourOf = ({ id, track }) => `hsl(${(50 + (track ?? id) * 137) % 360} 100% 72%)`;
+  function stripesOf({ box: [x1, y1, x22, y22], width, height, runs: runs2 }) {
     const [across, down] = [(x22 - x1) / width, (y22 - y1) / height];
     const stripes = [];
     let at = 0;
-    for (const [i3, run] of runs.entries()) {
+    for (const [i3, run] of runs2.entries()) {
       const end = Math.min(at + run, width * height);
       while (i3 % 2 === 1 && at < end) {
         const length = Math.min(end - at, width - at % width);
@@ -936,14 +1262,26 @@
         /* @__PURE__ */ a3("polyline", { points: path.join(" ") }),
         /* @__PURE__ */ a3("circle", { cx: path.at(-1)?.[0], cy: path.at(-1)?.[1], r: size / 4 })
       ] }),
-      objects.slice(MAX_DETAILED, MAX_OUTLINED).map((found) => /* @__PURE__ */ a3("g", { style: { color: colourOf2(found) }, children: /* @__PURE__ */ a3(Outline, { found }) })),
-      findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf2(found) }, children: [
+      objects.slice(MAX_DETAILED, MAX_OUTLINED).map((found) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: /* @__PURE__ */ a3(Outline, { found }) })),
+      findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: [
         found.mask && /* @__PURE__ */ a3("path", { d: stripesOf(found.mask).map(({ x: x3, y: y3, w: w2, h: h3 }) => `M${x3} ${y3}h${w2}v${h3}h${-w2}z`).join("") }),
         /* @__PURE__ */ a3(Outline, { found }),
         /* @__PURE__ */ a3(Keypoints, { found, radius: size / 6 })
       ] }, i3)),
-      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": found.box ? Math.max(size / 2, Math.min(size, (found.box[3] - found.box[1]) / 2)) : size, style: { color: colourOf2(found) }, children: captionOf(found) }))
+      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": found.box ? Math.max(size / 2, Math.min(size, (found.box[3] - found.box[1]) / 2)) : size, style: { color: colourOf(found) }, children: captionOf(found) }))
     ] });
+  }
+
+  // src/waiting.ts
+  var takesWork = ({ online, draining }) => online && !draining;
+  function waitingText({ state: state2, model }, { workers, models, status }) {
+    if (state2 !== "waiting" && state2 !== "running") return void 0;
+    if (status.accelerators?.some((one) => one.model === model && one.state === "serving")) return void 0;
+    if (workers.some(({ awaited }) => awaited)) return void 0;
+    if (!workers.some(({ online }) => online)) return "Waiting: no worker is online";
+    const own = models.find(({ name }) => name === model);
+    if (own?.available !== false || !own.problem) return void 0;
+    return `Waiting: ${workers.some(takesWork) ? own.problem : "every worker is drained"}`;
   }
 
   // src/jobs.tsx
@@ -959,15 +1297,15 @@
     ] });
   }
   var MOST_SHOWN = 8;
-  function Jobs({ state: state2, actions: actions2 }) {
+  function Jobs({ state: state2, actions: actions2, cluster }) {
     const list2 = _2(null);
     const shown = _2([]);
-    const latest = state2.cluster?.jobs.slice(0, MOST_SHOWN) ?? [];
-    const isHeld = state2.opened || list2.current?.querySelector(":focus-visible");
+    const latest = cluster.jobs.slice(0, MOST_SHOWN);
+    const isHeld = shown.current.length > 0 && (state2.opened || list2.current?.querySelector(":focus-visible"));
     shown.current = isHeld ? shown.current.map((old) => latest.find(({ job }) => job === old.job) ?? old) : latest;
-    if (shown.current.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: "No image has arrived yet." });
+    if (shown.current.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: cluster.status.jobs_done + cluster.status.jobs_failed > 0 ? "The hub keeps no job at present." : "No image has arrived yet." });
     return /* @__PURE__ */ a3("ul", { class: "jobs", ref: list2, children: shown.current.map((job) => /* @__PURE__ */ a3("li", { class: job.state, children: [
-      /* @__PURE__ */ a3("button", { onClick: () => actions2.open(job.job), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
+      /* @__PURE__ */ a3("button", { onClick: () => actions2.go({ job: job.job }), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
       /* @__PURE__ */ a3(
         "progress",
         {
@@ -978,7 +1316,8 @@
       ),
       /* @__PURE__ */ a3("span", { class: "outcome", children: [
         job.recoveries > 0 && /* @__PURE__ */ a3("b", { children: "↻ recovered: " }),
-        outcome(job)
+        job.in_doubt && /* @__PURE__ */ a3("b", { class: "bad", children: "⚠ in doubt: " }),
+        waitingText(job, cluster) ?? outcome(job)
       ] }),
       /* @__PURE__ */ a3("span", { class: "number", children: job.state === "done" ? duration(job.latency_ms) : "" })
     ] }, job.job)) });
@@ -994,43 +1333,8 @@
     ] });
   }
 
-  // src/dropped.ts
-  var isPhoto = (file) => file.type.startsWith("image/") || /\.(hei[cf]|tiff?|webp|p[bgpn]m)$/i.test(file.name);
-  var droppedFile = (file) => ({ name: file.name, file });
-  async function entriesOf(folder) {
-    const reader = folder.createReader();
-    const entries = [];
-    for (; ; ) {
-      const some = await new Promise((resolve, reject) => reader.readEntries(resolve, reject));
-      if (some.length === 0) return entries.sort((a4, b) => a4.name.localeCompare(b.name, "en", { numeric: true }));
-      entries.push(...some);
-    }
-  }
-  async function photosIn(entry) {
-    const name = entry.fullPath.slice(1);
-    try {
-      if (entry.isDirectory) {
-        const visible = (await entriesOf(entry)).filter((one) => !one.name.startsWith("."));
-        return (await Promise.all(visible.map(photosIn))).flat();
-      }
-      const file = await new Promise((resolve, reject) => entry.file(resolve, reject));
-      return isPhoto(file) ? [{ name, file }] : [];
-    } catch {
-      return [{ name, problem: `The browser cannot read ${name}.` }];
-    }
-  }
-  async function photosOf(transfer) {
-    const found = [...transfer.items].map(async (item) => {
-      const [entry, file] = [item.webkitGetAsEntry(), item.getAsFile()];
-      if (!entry?.isDirectory) return file ? [droppedFile(file)] : [];
-      const photos = await photosIn(entry);
-      return photos.length > 0 ? photos : [{ name: entry.name, problem: `The folder ${entry.name} has no photos.` }];
-    });
-    return (await Promise.all(found)).flat();
-  }
-
   // src/photo.tsx
-  function Photo({ model, sent, hasArrived, actions: actions2 }) {
+  function Photo({ model, sent, hasArrived, waiting, actions: actions2 }) {
     const [isDragged, setDragged] = s2(false);
     const element = _2(null);
     y2(() => {
@@ -1053,7 +1357,7 @@
       ] }),
       /* @__PURE__ */ a3("figure", { children: [
         sent?.url && /* @__PURE__ */ a3(Framed, { src: sent.url, answer: job?.answer, alt: "the dropped photo" }, sent.job),
-        /* @__PURE__ */ a3("div", { role: "status", children: sent?.problem ? /* @__PURE__ */ a3("p", { class: "bad", children: sent.problem }) : job && /* @__PURE__ */ a3(Outcome, { job }) })
+        /* @__PURE__ */ a3("div", { role: "status", children: sent?.problem ? /* @__PURE__ */ a3("p", { class: "bad", children: sent.problem }) : job ? /* @__PURE__ */ a3(Outcome, { job }) : waiting && /* @__PURE__ */ a3("p", { class: "warning", children: waiting }) })
       ] }),
       /* @__PURE__ */ a3("p", { class: "buttons", children: [
         /* @__PURE__ */ a3("label", { class: sent ? "link" : "button", children: [
@@ -1071,7 +1375,7 @@
             }
           )
         ] }),
-        sent?.whole && /* @__PURE__ */ a3("button", { class: "link", onClick: () => actions2.open(sent.job), children: "Timeline" }),
+        sent?.whole && /* @__PURE__ */ a3("button", { class: "link", onClick: () => actions2.go({ job: sent.job }), children: "Timeline" }),
         job?.state === "done" && /* @__PURE__ */ a3("span", { class: "dim", children: [
           "really took ",
           duration(job.latency_ms)
@@ -1080,7 +1384,7 @@
     ] });
   }
   var isFinished = ({ problem, whole }) => Boolean(problem) || ["done", "failed", "superseded"].includes(whole?.state ?? "");
-  function Photos({ photos, shown, actions: actions2 }) {
+  function Photos({ photos, shown, cluster, actions: actions2 }) {
     const failed = photos.filter(({ problem, whole }) => problem || whole?.state === "failed");
     return /* @__PURE__ */ a3("div", { class: "photos", children: [
       /* @__PURE__ */ a3("h3", { children: [
@@ -1098,7 +1402,7 @@
         const { job, name, problem, whole } = photo;
         return /* @__PURE__ */ a3("li", { children: [
           /* @__PURE__ */ a3("button", { class: "link", "aria-pressed": photo === shown, onClick: () => actions2.follow(photo), children: name }),
-          /* @__PURE__ */ a3("span", { class: failed.includes(photo) ? "bad" : "", children: problem ?? (whole ? outcome({ ...whole, ...whole.answer, state: whole.state, error: whole.error }) : "waiting") })
+          /* @__PURE__ */ a3("span", { class: failed.includes(photo) ? "bad" : "", children: problem ?? (whole ? waitingText(whole, cluster) ?? outcome({ ...whole, ...whole.answer, state: whole.state, error: whole.error }) : "waiting") })
         ] }, job);
       }) })
     ] });
@@ -1119,49 +1423,232 @@
     ". Either file takes effect when you start the cluster again."
   ] });
 
-  // src/sources.ts
-  var MAX_SOURCES = 24;
-  var SILENT_MS = 5e3;
-  var FORGET_MS = 6e4;
-  var IDLE_MS = 1e4;
-  var keyOf = ({ model, source }) => `${model}/${source}`;
-  var pictureKeyOf = ({ model, name }) => keyOf({ model, source: name });
-  var hasSameView = (before, after) => after.enabled !== false && before.url === after.url && before.rotation === after.rotation;
-  var LIMITS = { workers: "the workers", decoding: "video decoding", hub: "the hub’s processor", link: "the hub’s network link" };
-  function ratesOf({ asked_fps, computed_fps = 0, reused_fps = 0, limited_by = "" }) {
-    if (!asked_fps) return "";
-    const limit = LIMITS[limited_by] ? `; limited by ${LIMITS[limited_by]}` : "";
-    return `${asked_fps.toFixed(1)} fps asked for, ${computed_fps.toFixed(1)} computed, ${reused_fps.toFixed(1)} reused${limit}`;
+  // src/poll_cameras.ts
+  var THUMBNAILS_PER_POLL = 2;
+  var THUMBNAIL_PIXELS = 640;
+  async function lookAtPictures() {
+    const isOpen = state.place.view === "cameras";
+    if (!isOpen) hub.followResults(false);
+    if (!isOpen && state.picturesAllowed) return;
+    const reply = await hub.ask("pictures").catch((error) => error);
+    if (reply instanceof Error) {
+      if (reply.cause === "unsupported") change({ picturesAllowed: false, pictures: /* @__PURE__ */ new Map() });
+      return;
+    }
+    noteSources(reply.pictures);
+    if (!isOpen) return change({ picturesAllowed: true });
+    const cameraFps = [...state.reports.values()].reduce((sum, { camera }) => sum + camera.measured_fps, 0);
+    const isShown = !document.hidden;
+    hub.followResults(isShown && cameraFps <= MAX_FOLLOWED_FPS);
+    const order = [...state.pictures.keys()];
+    const outdated = latestPerSource(reply.pictures).filter((job) => state.pictures.get(keyOf(job))?.job !== job.job).sort((a4, b) => order.indexOf(keyOf(a4)) - order.indexOf(keyOf(b)));
+    let budget = isShown ? THUMBNAILS_PER_POLL : 0;
+    for (const job of outdated) {
+      if (budget === 0) break;
+      const picture = await hub.ask("picture", { name: job.job, pixels: THUMBNAIL_PIXELS }).catch(() => null);
+      if (!picture) continue;
+      budget--;
+      state.pictures.delete(keyOf(job));
+      state.pictures.set(keyOf(job), picture);
+    }
+    for (const key of order) {
+      const isOfCamera = [...state.reports.values()].some(({ camera }) => pictureKeyOf(camera) === key);
+      if (!(isOfCamera ? reply.pictures : state.latest).some((job) => keyOf(job) === key)) state.pictures.delete(key);
+    }
+    change({ picturesAllowed: true });
   }
-  function latestPerSource(jobs) {
-    const oldestFirst = jobs.filter((job) => job.source && job.state === "done").sort((a4, b) => a4.finished_unix_ms - b.finished_unix_ms);
-    return [...new Map(oldestFirst.map((job) => [keyOf(job), job])).values()].sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms).slice(0, MAX_SOURCES);
+  async function lookAtCameras() {
+    const known = [...state.reports.keys()];
+    if (known.length === 0 && state.place.view !== "cameras") return;
+    const reply = await hub.ask("cameras").catch((error) => error);
+    if (reply instanceof Error) return change({ cameraNames: reply.cause ? known : state.cameraNames });
+    const cameraNames = reply.cameras.map(({ name }) => name);
+    for (const name of known.filter((one) => !cameraNames.includes(one))) dropCamera(name);
+    change({ cameraNames });
   }
-  function plainSource(job, recent, hubUnixMs) {
-    const key = keyOf(job);
-    const times = recent.filter((other) => keyOf(other) === key).map((other) => other.finished_unix_ms).slice(0, 20);
-    const interval = times.length > 1 ? (Math.max(...times) - Math.min(...times)) / (times.length - 1) : 0;
-    const ageMs = Math.max(0, hubUnixMs - job.finished_unix_ms);
-    const isIdle = ageMs > Math.max(IDLE_MS, 3 * interval);
-    return { key, name: job.source ?? "", model: job.model, health: isIdle ? "idle" : "online", ageMs, fps: interval && !isIdle ? 1e3 / interval : void 0 };
+  function dropCamera(name) {
+    const report = state.reports.get(name);
+    if (report) state.pictures.delete(pictureKeyOf(report.camera));
+    state.reports.delete(name);
+    change({ cameraNames: state.cameraNames?.filter((other) => other !== name), showsCameraTabs: true });
   }
-  function sourcesOf(plain, reports, now) {
-    const managed = reports.filter(({ at }) => now - at < FORGET_MS).map(({ camera, at }) => {
-      const { name, display_name, model, age_ms, measured_fps } = camera;
-      const isSilent = now - at > SILENT_MS;
-      return {
-        key: keyOf({ model, source: name }),
-        name: display_name || name,
-        model,
-        camera,
-        health: isSilent ? "silent" : camera.state,
-        fps: isSilent ? void 0 : measured_fps,
-        ageMs: age_ms !== void 0 && isSilent ? age_ms + now - at : age_ms
-      };
+
+  // src/stages.ts
+  function stagesOf(partitions) {
+    const stages = [];
+    const stageOf = /* @__PURE__ */ new Map();
+    for (const partition of partitions) {
+      const index = 1 + Math.max(-1, ...partition.inputs.map(({ name }) => stageOf.get(name) ?? -1));
+      partition.outputs.forEach(({ name }) => stageOf.set(name, index));
+      stages[index] = [...stages[index] ?? [], partition];
+    }
+    return stages;
+  }
+  var hasLayers = ({ kind }) => ["vertical", "horizontal", "tile"].includes(kind);
+  var layersOf = (partitions) => [...new Set(partitions.filter(hasLayers).flatMap(({ layers }) => layers))];
+  function shortName(layer, all) {
+    const name = layer.replace(/^\/(.+)\/[^/]+$/, "$1");
+    const prefixes = [...name.matchAll(/[./](?=\D)/g)].map(({ index }) => name.slice(0, index + 1));
+    const isCommon = (prefix) => all.filter((other) => other.replace(/^\//, "").startsWith(prefix)).length > Math.max(1, all.length / 2);
+    return name.slice(prefixes.findLast((prefix) => !/\d[./]$/.test(prefix) && isCommon(prefix))?.length);
+  }
+  var ROLES = { ingest: "decode", report: "result", join: "merge" };
+  function labelOf(partition, all) {
+    if (!hasLayers(partition) || partition.layers.length === 0) return ROLES[partition.kind] ?? partition.name;
+    const [first, last] = [0, -1].map((end) => 1 + all.indexOf(partition.layers.at(end) ?? ""));
+    return first === last ? `layer ${first}` : `layers ${first}–${last}`;
+  }
+  var hasFeatureMaps = ({ partitions, windows, then }) => partitions > 3 && !windows && !then;
+  var areaOf = ({ shape }) => shape.slice(2).reduce((area, side) => area * side, 1);
+  var featureMapOf = (partition) => hasLayers(partition) ? partition.outputs.filter(({ name }) => !name.startsWith("@")).sort((a4, b) => areaOf(b) - areaOf(a4))[0] : void 0;
+  var shapeText = ({ shape }) => shape.length > 2 ? shape.slice(1).join("×") : `${shape.at(-1) ?? 1} values`;
+  var elementBytes = (type) => Number(type.match(/\d+/)?.[0] ?? 8) / 8;
+  var outputBytes = (stage) => stage.flatMap(({ outputs }) => outputs).reduce((sum, { type, shape }) => sum + shape.reduce((size, side) => size * side, elementBytes(type)), 0);
+
+  // src/maps.tsx
+  var MAPS_PER_STAGE = 4;
+  var shadesOf = ({ pixels }) => new Set(atob(pixels)).size;
+  var byDetail = (channels) => channels.toSorted((a4, b) => shadesOf(b) - shadesOf(a4));
+  var missingMaps = (stages, { maps, checkpoints = [] }) => stages.flatMap((stage) => stage.slice(0, MAPS_PER_STAGE)).flatMap((partition) => featureMapOf(partition)?.name ?? []).filter((name) => !maps.has(name) && checkpoints.some(({ tensor, kept }) => kept && tensor === name));
+  var channelsOf = (partition, sent) => sent.maps.get(featureMapOf(partition)?.name ?? "") ?? [];
+  var colourOf2 = (shade) => [20 + shade ** 2 / 278, 24 + 0.85 * shade, 70 + 110 * Math.sin(shade / 81), 255];
+  function Plane({ channel: { index, width, height, pixels } }) {
+    const canvas = _2(null);
+    d2(() => {
+      const rgba = [...atob(pixels)].flatMap((byte) => colourOf2(byte.charCodeAt(0)));
+      canvas.current?.getContext("2d")?.putImageData(new ImageData(new Uint8ClampedArray(rgba), width, height), 0, 0);
+    }, [pixels, width, height]);
+    return /* @__PURE__ */ a3("canvas", { ref: canvas, width, height, role: "img", "aria-label": `Channel ${index}`, title: `Channel ${index}` });
+  }
+
+  // src/poll_jobs.ts
+  var PHOTOS_AT_ONCE = 4;
+  var PICTURE_PIXELS = 640;
+  async function fetchChannels(job, tensor) {
+    const name = `${job}/${tensor}`;
+    const reply = currentUser()?.session ? JSON.parse(await perform("channels", { name })) : await hub.askAsOperator("channels", name);
+    return reply.channels;
+  }
+  async function sendPhoto(photo, file) {
+    photo.unsent = void 0;
+    const refuse = (problem) => {
+      photo.problem = problem;
+      change();
+    };
+    const bytes2 = await bytesToSend(file, photo.name).catch(({ message }) => refuse(message));
+    const keepsMaps = photo === state.sent && state.cluster?.models.some((one) => one.name === photo.model && hasFeatureMaps(one));
+    if (bytes2) hub.send(photo.job, photo.model, new Uint8Array(bytes2), file.name, Boolean(keepsMaps), refuse);
+  }
+  var photosUnderWay = () => state.photos.filter((photo) => !isFinished(photo)).filter((photo, i3) => i3 < PHOTOS_AT_ONCE || !photo.unsent);
+  async function lookAtJobs() {
+    for (const photo of photosUnderWay()) {
+      if (photo.unsent) await sendPhoto(photo, photo.unsent);
+    }
+    for (const followed of [...photosUnderWay(), state.opened]) {
+      if (!followed || isFinished(followed)) continue;
+      try {
+        const whole = await hub.ask("job", { name: followed.job });
+        const isDrawn = followed === state.sent || followed === state.opened;
+        Object.assign(followed, { whole }, isDrawn && await hub.ask("checkpoints", { name: followed.job }).catch(() => ({})));
+      } catch (error) {
+        if (error.cause && followed === state.opened) followed.problem = "The hub does not keep this job any more.";
+      }
+      change();
+    }
+  }
+  async function lookAtMaps() {
+    const { sent } = state;
+    if (!sent || state.picturesAllowed === false) return;
+    for (const tensor of missingMaps(stagesOf(state.plans.get(sent.whole?.plan ?? "") ?? []), sent)) {
+      if (sent !== state.sent) return;
+      const channels = await fetchChannels(sent.job, tensor).catch(({ message }) => {
+        sent.mapsProblem = `A feature map cannot be drawn: ${message}.`;
+        return [];
+      });
+      sent.maps.set(tensor, byDetail(channels));
+      change();
+    }
+  }
+  async function lookAtPhoto() {
+    const { sent } = state;
+    const size = sent?.whole?.answer?.picture;
+    if (sent?.whole?.state !== "done" || sent.isDrawable) return;
+    sent.isDrawable = true;
+    if (await canDraw(sent.url)) return;
+    const picture = await hub.ask("picture", { name: sent.job, pixels: PICTURE_PIXELS }).catch(() => void 0);
+    URL.revokeObjectURL(sent.url);
+    sent.url = picture ? `data:image/jpeg;base64,${picture.jpeg}` : size ? blankPicture(size) : "";
+    change();
+  }
+
+  // src/actions.ts
+  var actions = {
+    go,
+    logIn,
+    logOut,
+    fetchChannels,
+    showLogin: () => {
+      hub.close();
+      change({ connection: "password", problem: "" });
+    },
+    // `hyps deploy` may derive another name than the file's.
+    showAfter: async (deployment, name) => {
+      const before = state.cluster?.models ?? [];
+      const output = await deployment();
+      const { models } = await hub.ask("models").catch(() => ({ models: [] }));
+      const changed = models.filter((one) => !before.some((old) => old.name === one.name && old.revision === one.revision));
+      go({ model: (models.find((one) => one.name === name) ?? changed[0])?.name ?? name }, "correction");
+      return output;
+    },
+    send: (model, dropped) => {
+      if (dropped.length === 0) return;
+      const added = dropped.map(({ name, file, problem }) => ({ job: newJobName(), model, name, problem, unsent: file, url: file ? URL.createObjectURL(file) : "", maps: /* @__PURE__ */ new Map() }));
+      for (const { url } of state.photos.filter(isFinished)) URL.revokeObjectURL(url);
+      change({ photos: [...added, ...state.photos.filter((photo) => !isFinished(photo))], sent: added[0] });
+      pollNow(lookAtJobs);
+    },
+    follow: (sent) => change({ sent }),
+    fetchVersions: async (name) => (await hub.ask("model", { name })).versions ?? [],
+    showCameraTabs: () => change({ showsCameraTabs: true }),
+    showForm: (form) => change({ form }),
+    setFailures: (failures) => change({ failures }),
+    forget: ({ name, revision }) => {
+      state.removed.set(name, revision);
+      dropCamera(name);
+    }
+  };
+
+  // src/filter.ts
+  var GROUPS = new Map(Object.entries({
+    person: "person,people,pedestrian",
+    vehicle: "bicycle,car,motorcycle,motorbike,bus,truck,van",
+    animal: "bird,cat,dog,horse,sheep,cow,elephant,bear,zebra,giraffe,deer,fox"
+  }));
+  var EDGE = 0.021;
+  var MARGIN = 1e-6;
+  var clamp = (fraction) => Math.min(Math.max(fraction, MARGIN), 1 - MARGIN);
+  function encloses(polygon, [x3, y3]) {
+    const crossings = polygon.filter(([bx, by], i3) => {
+      const [ax, ay] = polygon.at(i3 - 1) ?? [bx, by];
+      return ay > y3 !== by > y3 && x3 < ax + (bx - ax) * (y3 - ay) / (by - ay);
     });
-    const others = plain.filter(({ key }) => !managed.some((source) => source.key === key));
-    return [managed, others].flatMap((sources) => sources.sort((a4, b) => a4.name.localeCompare(b.name)));
+    return crossings.length % 2 === 1;
   }
+  var namesOf = ({ label, id }) => (label || String(id)).replace(/[A-Z]/g, (letter) => letter.toLowerCase()).split(",").map((name) => name.trim());
+  function filtered(answer, { zones, thresholds, only, masks = {}, applies_to = {} }) {
+    const { picture, top: top2, detections } = answer;
+    const isAmong = (found, wanted) => !wanted || wanted.flatMap((name) => [name, ...GROUPS.get(name)?.split(",") ?? []]).some((name) => namesOf(found).includes(name));
+    const counts = (found) => namesOf(found).every((name) => (found.probability ?? found.score ?? 0) >= (thresholds[name] ?? 0)) && isAmong(found, only);
+    const labelsOf2 = new Map(Object.entries(applies_to).map(([shape, label]) => [shape, namesOf({ id: 0, label })]));
+    const isIn = (polygons, found, lowest = 1, { box } = found) => box && picture && Object.entries(polygons).some(
+      ([name, polygon]) => isAmong(found, labelsOf2.get(name)) && encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))])
+    );
+    const isWatched = (found) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found) || isIn(zones, found, 1 - EDGE));
+    return { ...answer, top: top2?.[0] && !counts(top2[0]) ? [] : top2, detections: detections?.filter((found) => counts(found) && isWatched(found)) };
+  }
+
+  // src/unknown.tsx
+  var Unknown = ({ what, state: state2 }) => /* @__PURE__ */ a3("p", { class: "dim", children: state2.isSilent ? `The ${what} are not known while the hub is silent.` : "Asking the hub…" });
 
   // src/cameras.tsx
   var HEALTH = { online: "Live", starting: "Starting", failed: "Failed", off: "Off", idle: "Idle", silent: "Not reporting" };
@@ -1203,12 +1690,19 @@
     ] });
   }
   function Cameras({ sources, state: state2, actions: actions2 }) {
-    if (sources.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: [
-      "There are no cameras yet. Add one here, or with ",
+    const unreported = state2.cameraNames?.filter((name) => !state2.reports.has(name)) ?? [];
+    if (sources.length === 0 && (state2.isSilent || !state2.cameraNames)) return /* @__PURE__ */ a3(Unknown, { what: "cameras", state: state2 });
+    if (sources.length + unreported.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: [
+      "There are no cameras yet. Click Add camera, or run ",
       /* @__PURE__ */ a3("code", { children: "hyps camera add NAME URL" }),
       "."
     ] });
     return /* @__PURE__ */ a3($, { children: [
+      unreported.length > 0 && /* @__PURE__ */ a3("p", { class: "dim", children: [
+        "No gateway has reported on ",
+        list(unreported),
+        " yet."
+      ] }),
       /* @__PURE__ */ a3("ul", { class: "cameras", children: sources.map((source) => /* @__PURE__ */ a3(Card, { source, state: state2, actions: actions2 }, source.key)) }),
       state2.picturesAllowed === false && /* @__PURE__ */ a3(PicturesOff, { state: state2 })
     ] });
@@ -1220,21 +1714,38 @@
   // src/incidents.tsx
   var FIRST_SHOWN = 4;
   var HOUR_MS = 36e5;
+  var CHART_MS = 12e4;
+  var TOGETHER_MS = 6e4;
   var numberedFailures = (incidents, nowUnixMs) => incidents.filter(({ story, failure, unix_ms }) => (story || failure) && nowUnixMs - unix_ms < HOUR_MS).reverse();
-  function Incidents({ state: { incidents, isSilent }, cluster: { status } }) {
+  var isNotable = ({ story, failure }) => Boolean(story || failure);
+  function linesOf(incidents) {
+    const lines = [];
+    for (const one of incidents) {
+      const last = lines.at(-1);
+      if (last && !isNotable(last) && !isNotable(one) && last.unix_ms - one.unix_ms < TOGETHER_MS) lines[lines.length - 1] = { ...last, text: `${one.text}; ${last.text}` };
+      else lines.push(one);
+    }
+    return lines;
+  }
+  var withTitles = (text, { reports }) => text.replace(/^the camera ([\w.-]+)/, (whole, name) => reports.has(name) ? `the camera ${titleOf(reports.get(name).camera)}` : whole);
+  function Incidents({ state: state2, cluster: { status } }) {
+    const { incidents, isSilent, place } = state2;
     const [showsAll, setShowsAll] = s2(false);
     const numbered = numberedFailures(incidents, status.unix_ms);
+    const lines = linesOf(incidents);
+    const needed = lines.filter(isNotable).filter((one, i3) => i3 < FIRST_SHOWN || status.unix_ms - one.unix_ms <= (place.showsHour ? HOUR_MS : CHART_MS));
+    const fewest = Math.max(FIRST_SHOWN, lines.findLastIndex((one) => needed.includes(one)) + 1);
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3("ol", { class: "incidents", "aria-live": "polite", "aria-labelledby": "incidents", children: [
         isSilent ? /* @__PURE__ */ a3("li", { class: "bad", children: [
           /* @__PURE__ */ a3("time", { children: moment(status.unix_ms) }),
           " The hub has not replied since then."
         ] }) : incidents.length === 0 && /* @__PURE__ */ a3("li", { class: "dim", children: "Nothing has failed." }),
-        incidents.slice(0, showsAll ? void 0 : FIRST_SHOWN).map((one) => /* @__PURE__ */ a3("li", { class: one.story || one.failure ? "" : "dim", children: [
+        lines.slice(0, showsAll ? void 0 : fewest).map((one) => /* @__PURE__ */ a3("li", { class: isNotable(one) ? "" : "dim", children: [
           /* @__PURE__ */ a3("time", { children: moment(one.unix_ms) }),
           numbered.includes(one) && /* @__PURE__ */ a3("b", { class: "mark", children: numbered.indexOf(one) + 1 }),
           " ",
-          withoutFingerprint(one.story ?? one.text),
+          withTitles(withoutFingerprint(one.story ?? one.text), state2),
           one.jobs?.map((job) => /* @__PURE__ */ a3($, { children: [
             " ",
             /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: [
@@ -1244,12 +1755,12 @@
           ] }))
         ] }, one.unix_ms + one.text))
       ] }),
-      incidents.length > FIRST_SHOWN && /* @__PURE__ */ a3("button", { class: "link", onClick: () => setShowsAll(!showsAll), children: showsAll ? "Show fewer" : `Show all ${incidents.length}` })
+      lines.length > fewest && /* @__PURE__ */ a3("button", { class: "link", onClick: () => setShowsAll(!showsAll), children: showsAll ? "Show fewer" : `Show all ${lines.length}` })
     ] });
   }
-  var Votes = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: "votes", children: state2.verdicts.slice(0, 8).map(({ unix_ms, job, partition, agree, differ }) => /* @__PURE__ */ a3("li", { class: differ.length > 0 ? "bad" : "", children: [
+  var Votes = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: "votes", children: state2.verdicts.slice(0, 8).map(({ unix_ms, job, job_kept, partition, agree, differ }) => /* @__PURE__ */ a3("li", { class: differ.length > 0 ? "bad" : "", children: [
     /* @__PURE__ */ a3("time", { children: moment(unix_ms) }),
-    /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: partition }),
+    job_kept ? /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: partition }) : partition,
     ": ",
     list(agree) || "no worker",
     " agree",
@@ -1263,23 +1774,24 @@
     const step = 2 * 10 ** Math.floor(Math.log10(value / 2));
     return Math.ceil(value / step) * step;
   }
-  function Throughput({ state: { minutes, resultsPerSecond, incidents }, cluster: { status } }) {
-    const [isHour, setIsHour] = s2(false);
+  function Throughput({ state: state2, cluster: { status }, actions: actions2 }) {
+    const { minutes, resultsPerSecond, incidents, place: { showsHour: isHour } } = state2;
+    if (!minutes) return /* @__PURE__ */ a3("p", { class: "dim", children: "Asking the hub…" });
     const counts = isHour ? Array.from({ length: MINUTES }, (_3, i3) => minutes.find(({ minutes_ago }) => minutes_ago === MINUTES - 1 - i3)?.done ?? 0) : resultsPerSecond;
     const spanMinutes = isHour ? MINUTES : counts.length / 60;
     const limit = axisLimit(Math.max(2, ...counts));
-    const placeOf = (unixMs) => 1 - Math.max(0, status.unix_ms - unixMs) / 6e4 / spanMinutes;
+    const placeOf2 = (unixMs) => 1 - Math.max(0, status.unix_ms - unixMs) / 6e4 / spanMinutes;
     const done = minutes.reduce((sum, minute) => sum + minute.done, 0);
     const failed = minutes.reduce((sum, minute) => sum + minute.failed, 0);
     const meanMs = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
-    const written = status.disk_written_bytes_per_day;
+    const written = status.disk_rate_unknown ? void 0 : status.disk_written_bytes_per_day;
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3("figure", { class: "chart", children: [
         /* @__PURE__ */ a3("figcaption", { children: [
           "Results per ",
           isHour ? "minute" : "second",
           " ",
-          /* @__PURE__ */ a3("button", { class: "link", onClick: () => setIsHour(!isHour), children: [
+          /* @__PURE__ */ a3("button", { class: "link", onClick: () => actions2.go({ showsHour: !isHour }), children: [
             "Show ",
             isHour ? "two minutes" : "the last hour"
           ] })
@@ -1287,7 +1799,7 @@
         /* @__PURE__ */ a3("p", { class: "axis vertical", children: [limit, limit / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: tick }, tick)) }),
         /* @__PURE__ */ a3("div", { class: "plot", children: [
           /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${counts.length} ${limit}`, preserveAspectRatio: "none", "aria-hidden": "true", children: /* @__PURE__ */ a3("path", { d: `M0 ${limit}${counts.map((count) => `V${limit - count}h1`).join("")}V${limit}z` }) }),
-          numberedFailures(incidents, status.unix_ms).map(({ unix_ms, text }, i3) => placeOf(unix_ms) >= 0 && /* @__PURE__ */ a3("span", { title: text, style: { left: `${100 * placeOf(unix_ms)}%` }, children: /* @__PURE__ */ a3("b", { class: "mark", children: i3 + 1 }) }, i3))
+          numberedFailures(incidents, status.unix_ms).map(({ unix_ms, text }, i3) => placeOf2(unix_ms) >= 0 && /* @__PURE__ */ a3("span", { title: text, style: { left: `${100 * placeOf2(unix_ms)}%` }, children: /* @__PURE__ */ a3("b", { class: "mark", children: i3 + 1 }) }, i3))
         ] }),
         /* @__PURE__ */ a3("p", { class: "axis", children: [
           [spanMinutes, spanMinutes / 2].map((ago) => /* @__PURE__ */ a3("span", { children: [
@@ -1299,7 +1811,7 @@
       ] }),
       /* @__PURE__ */ a3("p", { class: "hint dim", children: [
         done + failed > 0 && `The last hour had ${plural(done, "result")}${done > 0 ? `, in ${duration(meanMs)} on average` : ""}${failed > 0 ? `, and ${plural(failed, "failed job")}` : ""}. `,
-        done > 0 && written !== void 0 && `At this rate, the hub writes ${(written / 1e9).toFixed(1)} GB per day.`
+        resultsPerSecond.some(Boolean) && written !== void 0 && `At the rate of the last minutes, the hub writes ${(written / 1e9).toFixed(1)} GB per day.`
       ] })
     ] });
   }
@@ -1347,6 +1859,10 @@
     const until = Math.min(until_unix_ms ?? Infinity, startOfDay(now, 1));
     const since = Math.max(since_unix_ms ?? startOfDay(new Date(until - 1), -6), until - MAX_DAYS * DAY_MS);
     return { since, until, by: until - since <= 2 * DAY_MS + HOUR_MS2 ? "hour" : "day" };
+  }
+  function widerPeriodOf({ since, until }) {
+    const [from, to] = [Math.floor(since / QUARTER_MS) * QUARTER_MS, Math.ceil(until / QUARTER_MS) * QUARTER_MS];
+    return since < until && (from < since || to > until) ? [from, to] : void 0;
   }
   var timeOf = (unixMs, by) => localInput(unixMs).replace(/T(\d+):.*/, by === "hour" ? " $1:00" : "");
   function timesOf({ since, until, by }) {
@@ -1419,20 +1935,30 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     ] });
   }
   function downloadCounts(state2) {
-    const rows = rowsOf(state2.counts, spanOf(state2.visitFilter, /* @__PURE__ */ new Date()), state2.visitFilter);
+    const rows = rowsOf(state2.counts ?? [], spanOf(state2.place.filter, /* @__PURE__ */ new Date()), state2.place.filter);
     const href = URL.createObjectURL(new Blob([csvOf(rows)], { type: "text/csv" }));
     Object.assign(document.createElement("a"), { href, download: "counts.csv" }).click();
     setTimeout(() => URL.revokeObjectURL(href), 6e4);
   }
-  var Counts = ({ state: state2 }) => A2(() => chartsOf(state2), [state2.counts, state2.visitFilter]);
+  var Counts = ({ state: state2 }) => A2(() => chartsOf(state2), [state2.counts, state2.place.filter, state2.isSilent]);
   function chartsOf(state2) {
-    const span = spanOf(state2.visitFilter, /* @__PURE__ */ new Date());
-    const rows = rowsOf(state2.counts, span, state2.visitFilter);
+    const { counts, place: { filter } } = state2;
+    const span = spanOf(filter, /* @__PURE__ */ new Date());
+    const rows = rowsOf(counts ?? [], span, filter);
+    if (!counts || state2.isSilent && rows.length === 0) return /* @__PURE__ */ a3(Unknown, { what: "counts", state: state2 });
     if (rows.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: "No object has crossed a line in this period." });
-    const titleOf = ({ camera, line }) => `${line} at ${state2.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
+    const titleOf2 = ({ camera, line }) => `${line} at ${state2.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
     const named = rows.map((row) => ({ ...row, direction: directionName(state2.reports.get(row.camera)?.camera, row.line, row.direction) }));
+    const period = widerPeriodOf(span)?.map((unixMs) => localInput(unixMs).replace("T", " "));
     const labels = [...new Set(rows.map(({ label }) => label))].sort();
-    return /* @__PURE__ */ a3("div", { class: "charts", children: [...new Set(rows.map(titleOf))].sort().map((title) => /* @__PURE__ */ a3(Chart, { title, rows: named.filter((row) => titleOf(row) === title), times: timesOf(span), labels }, title)) });
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3("div", { class: "charts", children: [...new Set(rows.map(titleOf2))].sort().map((title) => /* @__PURE__ */ a3(Chart, { title, rows: named.filter((row) => titleOf2(row) === title), times: timesOf(span), labels }, title)) }),
+      period && /* @__PURE__ */ a3("p", { class: "hint dim", children: [
+        "Crossings are counted by the quarter of an hour, so these are from ",
+        period.join(" to "),
+        "."
+      ] })
+    ] });
   }
 
   // src/panel.tsx
@@ -1440,7 +1966,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   var closePanelOf = (element) => element?.closest("dialog")?.close();
   function Panel({ title, onClose, children }) {
     const dialog = _2(null);
-    d2(() => dialog.current?.showModal(), []);
+    d2(() => {
+      const opener = document.activeElement;
+      dialog.current?.showModal();
+      return () => void setTimeout(() => document.activeElement === document.body && opener?.focus({ preventScroll: true }));
+    }, []);
     return /* @__PURE__ */ a3("dialog", { ref: dialog, "aria-labelledby": "panel", onClose, children: [
       /* @__PURE__ */ a3("header", { children: [
         /* @__PURE__ */ a3("h2", { id: "panel", children: title }),
@@ -1459,10 +1989,19 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       "."
     ] }) : /* @__PURE__ */ a3("p", { children: sentence(reason.message) }) });
   }
+  function fieldsOf(form) {
+    const fields = new FormData();
+    for (const [key, value] of new FormData(form)) fields.append(key, typeof value === "string" ? value.trim() : value);
+    return fields;
+  }
   function ActionForm({ submit, command, run, children }) {
     const [refusal, setRefusal] = s2();
     const [phase, setPhase] = s2("editing");
     const [message, setMessage] = s2("");
+    const [typed, setTyped] = s2(() => new FormData());
+    const form = _2(null);
+    const readFields = () => void (refusal && form.current && setTyped(fieldsOf(form.current)));
+    y2(readFields, [refusal]);
     const button = _2(null);
     const reportLate = T2(LateFailure);
     y2(() => void checkAccess().catch((error) => error instanceof Unavailable || setRefusal(error)), []);
@@ -1473,7 +2012,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       const dialog = button.current?.closest("dialog");
       setPhase("running");
       try {
-        setMessage(await run(new FormData(event.target)));
+        setMessage(await run(fieldsOf(event.target)));
         setPhase("done");
         button.current?.focus();
       } catch (error) {
@@ -1482,15 +2021,133 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         setPhase("editing");
       }
     };
-    return /* @__PURE__ */ a3("form", { class: "action", onSubmit, children: [
+    return /* @__PURE__ */ a3("form", { ref: form, class: "action", onSubmit, onInput: readFields, onChange: readFields, children: [
       refusal && /* @__PURE__ */ a3(Refusal, { reason: refusal }),
       phase !== "done" && children,
       phase === "editing" && message && /* @__PURE__ */ a3("p", { class: "output bad", role: "alert", children: message }),
       /* @__PURE__ */ a3("p", { class: "output", role: "status", children: phase === "done" ? message : phase === "running" && "Working…" }),
       refusal ? /* @__PURE__ */ a3("div", { class: "advice", children: [
         "An operator can run this command:",
-        /* @__PURE__ */ a3("pre", { children: shellWords(["hyps", ...command]) })
+        /* @__PURE__ */ a3("pre", { children: shellWords(["hyps", ...typeof command === "function" ? command(typed) : command]) })
       ] }) : /* @__PURE__ */ a3("button", { ref: button, class: "button primary", "aria-disabled": phase === "running", children: phase === "done" ? "Done" : submit })
+    ] });
+  }
+
+  // src/model_forms.tsx
+  async function deployFiles(fields, actions2) {
+    const chosen = fields.getAll("files");
+    const models = chosen.filter((file) => /\.onnx$/i.test(file.name));
+    if (!models[0] || models.length > 1) throw new Error("Choose exactly one .onnx file, together with the files that belong to it.");
+    const typed = String(fields.get("name"));
+    const name = typed || models[0].name.slice(0, -".onnx".length);
+    const endings = { onnx: "onnx", txt: "labels.txt", yaml: "yaml", yml: "yaml" };
+    const files = new Map(chosen.map((file) => {
+      const ending = endings[file.name.replace(/.*\./, "").toLowerCase()];
+      return [ending ? `${name}.${ending}` : file.name, file];
+    }));
+    if (files.size < chosen.length) throw new Error("Choose at most one .txt file and one .yaml file.");
+    return actions2.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get("mode") === "fast", String(fields.get("preprocess"))), name);
+  }
+  var PREPROCESSING = [
+    ["imagenet", "torchvision’s classifiers"],
+    ["clip", "OpenAI’s CLIP"],
+    ["0-to-1", "RGB from 0 to 1"],
+    ["minus-1-to-1", "RGB from -1 to 1"],
+    ["0-to-255", "RGB from 0 to 255"],
+    ["keras-caffe", "Keras’s VGG and ResNet"],
+    ["keras-tf", "Keras’s MobileNet and Inception"],
+    ["keras-torch", "Keras’s DenseNet"]
+  ];
+  function deployCommand(fields) {
+    const file = fields.getAll("files").find(({ name }) => /\.onnx$/i.test(name));
+    const options = ["name", "preprocess"].flatMap((key) => fields.get(key) ? [`--${key}`, String(fields.get(key))] : []);
+    return ["deploy", file?.name ?? "MODEL.onnx", ...options, ...fields.get("mode") === "exact" ? [] : ["--fast"]];
+  }
+  var Deploy = ({ actions: actions2 }) => /* @__PURE__ */ a3(ActionForm, { submit: "Deploy", command: deployCommand, run: (fields) => deployFiles(fields, actions2), children: [
+    /* @__PURE__ */ a3("label", { children: [
+      "Files ",
+      /* @__PURE__ */ a3("input", { name: "files", type: "file", multiple: true, required: true, autofocus: true })
+    ] }),
+    /* @__PURE__ */ a3("p", { class: "dim", children: "Choose the .onnx file together with its labels (.txt), settings (.yaml) and external weights, if it has any." }),
+    /* @__PURE__ */ a3("label", { children: [
+      "Name (optional) ",
+      /* @__PURE__ */ a3("input", { name: "name" })
+    ] }),
+    /* @__PURE__ */ a3("p", { class: "dim", children: "The default is the file’s name. To replace a model, enter its name. It keeps its other options, such as replicas." }),
+    /* @__PURE__ */ a3("label", { children: [
+      "Preprocessing",
+      /* @__PURE__ */ a3("select", { name: "preprocess", children: [
+        /* @__PURE__ */ a3("option", { value: "", children: "As the model states" }),
+        PREPROCESSING.map(([kind, text]) => /* @__PURE__ */ a3("option", { value: kind, children: [
+          kind,
+          ": ",
+          text
+        ] }, kind))
+      ] })
+    ] }),
+    /* @__PURE__ */ a3("p", { class: "dim", children: "If the files do not say how images are prepared, choose how the model was trained. Otherwise it refuses images." }),
+    /* @__PURE__ */ a3("label", { children: [
+      "Results ",
+      /* @__PURE__ */ a3("select", { name: "mode", children: [
+        /* @__PURE__ */ a3("option", { value: "fast", children: "Fast, for cameras" }),
+        /* @__PURE__ */ a3("option", { value: "exact", children: "Exactly reproducible" })
+      ] })
+    ] })
+  ] });
+  function Versions({ model, actions: actions2 }) {
+    const [versions, setVersions] = s2();
+    y2(() => void actions2.fetchVersions(model).then(setVersions, setVersions), [model]);
+    if (!versions) return /* @__PURE__ */ a3("p", { class: "dim", children: "Asking the hub…" });
+    if (versions instanceof Error) return /* @__PURE__ */ a3("p", { class: "bad", children: sentence(versions.message) });
+    const list2 = /* @__PURE__ */ a3("ol", { children: versions.map(({ revision, state: state2, unix_ms }, i3) => /* @__PURE__ */ a3("li", { children: [
+      /* @__PURE__ */ a3("code", { children: revision.slice(0, 8) }),
+      " ",
+      /* @__PURE__ */ a3("b", { children: state2 }),
+      " ",
+      unix_ms > 0 && /* @__PURE__ */ a3("span", { class: "dim", children: [
+        "deployed ",
+        moment(unix_ms)
+      ] })
+    ] }, i3)) });
+    const has = (...states) => versions.some(({ state: state2 }) => states.includes(state2));
+    const isUpdating = has("serving") && has("pending", "failed");
+    if (!isUpdating && !has("previous")) return /* @__PURE__ */ a3($, { children: [
+      list2,
+      /* @__PURE__ */ a3("p", { class: "hint dim", children: "There is no previous version to return to." })
+    ] });
+    return /* @__PURE__ */ a3(ActionForm, { submit: isUpdating ? "Cancel the update" : "Roll back", command: ["rollback", model], run: () => perform("rollback", { name: model }), children: [
+      list2,
+      /* @__PURE__ */ a3("p", { children: isUpdating ? "The version that serves now stays." : "The previous version serves again, with the options that it had." })
+    ] });
+  }
+  function Client({ model, access }) {
+    const [typed, setTyped] = s2("");
+    return /* @__PURE__ */ a3("div", { class: "action", children: [
+      /* @__PURE__ */ a3("p", { children: [
+        "An MQTT client publishes an image to ",
+        /* @__PURE__ */ a3("code", { children: [
+          "hyps/",
+          model,
+          "/input"
+        ] }),
+        ", and gets the result on ",
+        /* @__PURE__ */ a3("code", { children: [
+          "hyps/",
+          model,
+          "/output"
+        ] }),
+        "."
+      ] }),
+      !isClosed(access) ? /* @__PURE__ */ a3("p", { children: access === "open" ? "This cluster is open, so it needs no password." : "It needs a name and a password of your broker." }) : /* @__PURE__ */ a3($, { children: [
+        /* @__PURE__ */ a3("label", { children: [
+          "The client’s name ",
+          /* @__PURE__ */ a3("input", { autofocus: true, placeholder: "doorbell", spellcheck: false, onInput: (event) => setTyped(event.currentTarget.value.trim()) })
+        ] }),
+        /* @__PURE__ */ a3("div", { class: "advice", children: [
+          "Run this on the cluster’s first machine. It prints a password that works only for this model.",
+          /* @__PURE__ */ a3("pre", { children: shellWords(["sudo", "hyps", "access", "add", typed ? nameFor(typed, [], "client") : "NAME", "--model", model]) })
+        ] })
+      ] })
     ] });
   }
 
@@ -1606,6 +2263,8 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
 
   // src/forms.tsx
+  var wordsOf = (options) => Object.entries(options).flatMap(([key, values]) => [values].flat().filter(Boolean).flatMap((value) => [`--${key}`, value]));
+  var NOT_BLANK = ".*\\S.*";
   function ModelChoices({ state: state2, camera }) {
     const names = state2.cluster?.models.map(({ name }) => name) ?? [];
     const [model, setModel] = s2(camera?.model);
@@ -1652,13 +2311,13 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     };
     const cleared = { "display-name": camera.name, "recheck": "none", "only": "all", "webhook-labels": "all", "webhook-zones": "all" };
     const lines = Object.keys(camera.lines ?? {});
-    const run = (fields) => {
+    const changesIn = (fields) => {
       const changed = [...fields].filter(([key, value]) => value !== before[key]).map(([key, value]) => [key, value || cleared[key]]);
-      const names = fields.getAll("directions");
-      const directions = lines.flatMap((line, i3) => names[i3] === (camera.directions?.[line] ?? "") ? [] : [`${line}=${names[i3]}`]);
-      return perform("set-camera", { name: camera.name, ...Object.fromEntries(changed), directions });
+      const directions = fields.getAll("directions").flatMap((names, i3) => names === (camera.directions?.[lines[i3] ?? ""] ?? "") ? [] : [`${lines[i3]}=${names}`]);
+      return { ...Object.fromEntries(changed), directions };
     };
-    return /* @__PURE__ */ a3(ActionForm, { submit: "Save", command: ["camera", "set", camera.name, "--address", "ADDRESS"], run, children: [
+    const run = (fields) => perform("set-camera", { name: camera.name, ...changesIn(fields) });
+    return /* @__PURE__ */ a3(ActionForm, { submit: "Save", command: (fields) => ["camera", "set", camera.name, ...wordsOf(changesIn(fields))], run, children: [
       /* @__PURE__ */ a3("label", { children: [
         "Display name ",
         /* @__PURE__ */ a3("input", { name: "display-name", autofocus: true, defaultValue: before["display-name"] })
@@ -1711,16 +2370,19 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
   function AddCamera({ state: state2 }) {
     const [typed, setTyped] = s2("");
-    const taken = [...state2.reports.keys(), ...state2.cameraNames];
+    const taken = [...state2.reports.keys(), ...state2.cameraNames ?? []];
     const name = typed && nameFor(typed, taken);
     const models = state2.cluster?.models ?? [];
     const gateways = state2.cluster?.status.gateways?.filter(({ online }) => online) ?? [];
     const exists = taken.includes(name);
-    const run = (fields) => perform("add-camera", exists ? { name, address: String(fields.get("address")) } : { ...Object.fromEntries(fields), name, "display-name": typed });
-    return /* @__PURE__ */ a3(ActionForm, { submit: exists ? "Change address" : "Add", command: ["camera", "add", name || "NAME", "ADDRESS"], run, children: [
+    const addressIn = (fields) => String(fields.get("address") ?? "");
+    const optionsIn = (fields) => exists ? {} : { ...Object.fromEntries([...fields].filter(([key]) => key !== "name" && key !== "address")), "display-name": typed };
+    const run = (fields) => perform("add-camera", { name, address: addressIn(fields), ...optionsIn(fields) });
+    const command = (fields) => ["camera", "add", name || "NAME", addressIn(fields) || "ADDRESS", ...wordsOf(optionsIn(fields))];
+    return /* @__PURE__ */ a3(ActionForm, { submit: exists ? "Change address" : "Add", command, run, children: [
       /* @__PURE__ */ a3("label", { children: [
         "Name ",
-        /* @__PURE__ */ a3("input", { name: "name", required: true, autofocus: true, placeholder: "Front door", onInput: (event) => setTyped(event.currentTarget.value.trim()) })
+        /* @__PURE__ */ a3("input", { name: "name", required: true, pattern: NOT_BLANK, autofocus: true, placeholder: "Front door", onInput: (event) => setTyped(event.currentTarget.value.trim()) })
       ] }),
       name !== typed && /* @__PURE__ */ a3("p", { class: "dim", children: [
         "Commands and topics call it ",
@@ -1734,7 +2396,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       ] }),
       /* @__PURE__ */ a3("label", { children: [
         "Address ",
-        /* @__PURE__ */ a3("input", { name: "address", required: true, autocomplete: "off", spellcheck: false, placeholder: "rtsp://user:password@192.168.1.30/stream" })
+        /* @__PURE__ */ a3("input", { name: "address", required: true, pattern: NOT_BLANK, autocomplete: "off", spellcheck: false, placeholder: "rtsp://user:password@192.168.1.30/stream" })
       ] }),
       /* @__PURE__ */ a3("div", { class: "action", hidden: exists, children: [
         /* @__PURE__ */ a3(ModelChoices, { state: state2 }),
@@ -1773,75 +2435,24 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       ] })
     ] });
   }
-  async function deployFiles(fields, actions2) {
-    const chosen = fields.getAll("files");
-    const models = chosen.filter((file) => /\.onnx$/i.test(file.name));
-    if (!models[0] || models.length > 1) throw new Error("Choose exactly one .onnx file, together with the files that belong to it.");
-    const typed = String(fields.get("name"));
-    const name = typed || models[0].name.slice(0, -".onnx".length);
-    const endings = { onnx: "onnx", txt: "labels.txt", yaml: "yaml", yml: "yaml" };
-    const files = new Map(chosen.map((file) => {
-      const ending = endings[file.name.replace(/.*\./, "").toLowerCase()];
-      return [ending ? `${name}.${ending}` : file.name, file];
-    }));
-    if (files.size < chosen.length) throw new Error("Choose at most one .txt file and one .yaml file.");
-    return actions2.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get("mode") === "fast", String(fields.get("preprocess"))), name);
-  }
-  var PREPROCESSING = [
-    ["imagenet", "torchvision’s classifiers"],
-    ["clip", "OpenAI’s CLIP"],
-    ["0-to-1", "RGB from 0 to 1"],
-    ["minus-1-to-1", "RGB from -1 to 1"],
-    ["0-to-255", "RGB from 0 to 255"],
-    ["keras-caffe", "Keras’s VGG and ResNet"],
-    ["keras-tf", "Keras’s MobileNet and Inception"],
-    ["keras-torch", "Keras’s DenseNet"]
-  ];
-  var Deploy = ({ actions: actions2 }) => /* @__PURE__ */ a3(ActionForm, { submit: "Deploy", command: ["deploy", "MODEL.onnx", "--fast"], run: (fields) => deployFiles(fields, actions2), children: [
-    /* @__PURE__ */ a3("label", { children: [
-      "Files ",
-      /* @__PURE__ */ a3("input", { name: "files", type: "file", multiple: true, required: true, autofocus: true })
-    ] }),
-    /* @__PURE__ */ a3("p", { class: "dim", children: "Choose the .onnx file together with its labels (.txt), settings (.yaml) and external weights, if it has any." }),
-    /* @__PURE__ */ a3("label", { children: [
-      "Name (optional) ",
-      /* @__PURE__ */ a3("input", { name: "name" })
-    ] }),
-    /* @__PURE__ */ a3("p", { class: "dim", children: "The default is the file’s name. To replace a model, enter its name. It keeps its other options, such as replicas." }),
-    /* @__PURE__ */ a3("label", { children: [
-      "Preprocessing",
-      /* @__PURE__ */ a3("select", { name: "preprocess", children: [
-        /* @__PURE__ */ a3("option", { value: "", children: "As the model states" }),
-        PREPROCESSING.map(([kind, text]) => /* @__PURE__ */ a3("option", { value: kind, children: [
-          kind,
-          ": ",
-          text
-        ] }, kind))
-      ] })
-    ] }),
-    /* @__PURE__ */ a3("p", { class: "dim", children: "If the files do not say how images are prepared, choose how the model was trained. Otherwise it refuses images." }),
-    /* @__PURE__ */ a3("label", { children: [
-      "Results ",
-      /* @__PURE__ */ a3("select", { name: "mode", children: [
-        /* @__PURE__ */ a3("option", { value: "fast", children: "Fast, for cameras" }),
-        /* @__PURE__ */ a3("option", { value: "exact", children: "Exactly reproducible" })
-      ] })
-    ] })
-  ] });
   function contentOf(form, state2, actions2) {
     switch (form.kind) {
       case "add-camera":
         return { title: "Add a camera", body: /* @__PURE__ */ a3(AddCamera, { state: state2 }) };
       case "deploy":
         return { title: "Deploy a model", body: /* @__PURE__ */ a3(Deploy, { actions: actions2 }) };
+      case "versions":
+        return { title: `Versions of ${form.model}`, body: /* @__PURE__ */ a3(Versions, { model: form.model, actions: actions2 }) };
+      case "client":
+        return { title: `Connect a client to ${form.model}`, body: /* @__PURE__ */ a3(Client, { model: form.model, access: state2.cluster?.status.access }) };
       case "set-camera":
-        return { title: `Settings of ${form.camera.display_name || form.camera.name}`, body: /* @__PURE__ */ a3(Settings, { state: state2, camera: form.camera }) };
+        return { title: `Settings of ${titleOf(form.camera)}`, body: /* @__PURE__ */ a3(Settings, { state: state2, camera: form.camera }) };
       case "switch-camera": {
         const { name } = form.camera;
         const [enabled, text] = form.camera.enabled === false ? ["on", "The cluster reads this camera again."] : ["off", "The cluster stops reading this camera, and keeps its settings."];
         const run = () => perform("set-camera", { name, enabled });
         return {
-          title: `Turn ${enabled} ${form.camera.display_name || name}`,
+          title: `Turn ${enabled} ${titleOf(form.camera)}`,
           body: /* @__PURE__ */ a3(ActionForm, { submit: `Turn ${enabled}`, command: ["camera", "set", name, "--enabled", enabled], run, children: /* @__PURE__ */ a3("p", { children: text }) })
         };
       }
@@ -1849,7 +2460,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         const { name } = form.camera;
         const [verb, mute, text] = form.camera.mute ? ["Unmute", "off", "The webhook gets messages again."] : ["Mute", "on", "The webhook gets no messages. Events are still recorded."];
         const run = () => perform("set-camera", { name, mute });
-        return { title: `${verb} ${name}`, body: /* @__PURE__ */ a3(ActionForm, { submit: verb, command: ["camera", "set", name, "--mute", mute], run, children: /* @__PURE__ */ a3("p", { children: text }) }) };
+        return { title: `${verb} ${titleOf(form.camera)}`, body: /* @__PURE__ */ a3(ActionForm, { submit: verb, command: ["camera", "set", name, "--mute", mute], run, children: /* @__PURE__ */ a3("p", { children: text }) }) };
       }
       case "forget-visits": {
         const { kind, name, visit } = form;
@@ -1859,13 +2470,14 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       case "edit-camera": {
         const camera = state2.reports.get(form.camera.name)?.camera ?? form.camera;
         const picture = state2.pictures.get(pictureKeyOf(camera));
-        return { title: `Zones and lines of ${camera.display_name || camera.name}`, body: /* @__PURE__ */ a3(ZoneEditor, { camera, picture }) };
+        return { title: `Zones and lines of ${titleOf(camera)}`, body: /* @__PURE__ */ a3(ZoneEditor, { camera, picture }) };
       }
       case "remove-camera":
-        return { title: `Remove ${form.camera.name}`, body: /* @__PURE__ */ a3(RemoveCamera, { camera: form.camera, actions: actions2 }) };
+        return { title: `Remove ${titleOf(form.camera)}`, body: /* @__PURE__ */ a3(RemoveCamera, { camera: form.camera, actions: actions2 }) };
       default: {
         const { kind, worker } = form;
-        const [verb, options, text] = kind === "drain" ? ["Drain", [], "Its partitions move to the other workers, so that you can stop it without interrupting a job."] : ["Resume", ["--undo"], "The worker may hold partitions again."];
+        const isLast = !state2.cluster?.workers.some((other) => other.id !== worker && takesWork(other));
+        const [verb, options, text] = kind === "drain" ? ["Drain", [], isLast ? /* @__PURE__ */ a3("span", { class: "warning", children: "No other worker can take its partitions. Images will wait until you resume it or start another." }) : "Its partitions move to the other workers, so that you can stop it without interrupting a job."] : ["Resume", ["--undo"], "The worker may hold partitions again."];
         const run = () => perform(kind, { name: worker });
         return { title: `${verb} ${worker}`, body: /* @__PURE__ */ a3(ActionForm, { submit: verb, command: ["drain", ...options, worker], run, children: /* @__PURE__ */ a3("p", { children: text }) }) };
       }
@@ -1895,16 +2507,20 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     ] })) }),
     problem && /* @__PURE__ */ a3("p", { class: "bad", children: /* @__PURE__ */ a3(WithCode, { text: problem }) })
   ] }) });
-  function conditionOf({ id, online, reputation, draining, slow, tasks }, state2) {
-    if (state2.isSilent) return "unknown";
+  function conditionOf({ id, online, awaited, reputation, draining, assigned, slow, tasks }, state2) {
+    if (state2.isSilent || awaited && !state2.gone.has(id)) return "unknown";
     if (!online || state2.gone.has(id)) return "offline";
-    return reputation.quarantined ? "quarantined" : draining ? "draining" : slow ? "slow" : tasks ? "busy" : "ready";
+    if (reputation.quarantined) return "quarantined";
+    if (draining) return assigned.length > 0 || tasks > 0 ? "draining" : "drained";
+    return slow ? "slow" : tasks ? "busy" : "ready";
   }
   var loadText = (fraction) => `load ${Math.round(100 * fraction)} %`;
   function loadOf(worker, { previous, at }) {
     const old = previous?.workers.find(({ id }) => id === worker.id);
-    return old && previous ? Math.min(1, Math.max(0, worker.compute_ms - old.compute_ms) / Math.max(1, at - previous.at)) : 0;
+    if (!previous || !old?.online || worker.compute_ms < old.compute_ms) return "load not known";
+    return loadText(Math.min(1, (worker.compute_ms - old.compute_ms) / Math.max(1, at - previous.at)));
   }
+  var checksOf = ({ reputation: { checks, checked_unix_ms } }) => checked_unix_ms !== void 0 && `${plural(checks, "background check")} passed, the latest at ${moment(checked_unix_ms)}`;
   function factsOf(worker, state2, { copies, workers }, model) {
     const own = copies.filter((copy) => copy.worker === worker.id);
     const weights = own.reduce((sum, { plan, partition }) => sum + (state2.plans.get(plan)?.find(({ name }) => name === partition)?.weight_bytes ?? 0), 0);
@@ -1912,10 +2528,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const first = workers.find(({ machine }) => machine && machine === worker.machine) ?? worker;
     return [
       `${bytes(weights)} of weights ${weights > worker.memory_bytes ? "take turns in" : "in"} ${bytes(worker.memory_bytes)}`,
-      loadText(loadOf(worker, state2)),
+      loadOf(worker, state2),
       `${worker.zone} zone`,
       first === worker ? worker.arriving_bytes_per_s > 0 && `link ${bytes(worker.arriving_bytes_per_s)}/s` : `on ${first.id}’s machine`,
       others > 0 && `${plural(others, "partition")} of other models`,
+      checksOf(worker),
       worker.reputation.lies > 0 && plural(worker.reputation.lies, "wrong output"),
       worker.reputation.quarantined && `its votes do not count until ${worker.reputation.agreements_needed ?? 10} in a row agree`
     ];
@@ -2109,6 +2726,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const sent = state2.sent?.model === model?.name ? state2.sent : void 0;
     const photos = state2.photos.filter((photo) => photo.model === model?.name);
     const step = useStep(stages, sent);
+    const waiting = sent?.whole && !state2.isSilent ? waitingText(sent.whole, cluster) : void 0;
     const showsMaps = model && hasFeatureMaps(model) && state2.picturesAllowed !== false;
     const { workers, status: { accelerators = [] } } = cluster;
     const holders = [.../* @__PURE__ */ new Set([...workers.map(({ id }) => id), ...copies.map(({ worker }) => worker)])];
@@ -2116,7 +2734,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const hubRow = FIRST_LANE + holders.length + accelerators.length;
     const offline = workers.filter((worker) => conditionOf(worker, state2) === "offline").map(({ id }) => id);
     const rowsOf3 = (stage = []) => [...new Set(copies.filter((copy) => !offline.includes(copy.worker) && stage.some(({ name }) => name === copy.partition)).map(({ worker }) => rowOf(worker)))];
-    const runsOf = (rows) => rows.reduce((sum, { runs }) => sum + runs, 0);
+    const runsOf = (rows) => rows.reduce((sum, { runs: runs2 }) => sum + runs2, 0);
     const isFlowing = !state2.isSilent && runsOf(copies) > runsOf(ofPlan(state2.previous?.copies ?? copies));
     const partsOf = (stage, holder, isReached) => stage.flatMap((partition) => {
       const { name } = partition;
@@ -2148,7 +2766,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
           class: `network ${workers.length > 12 || copies.length > 60 ? "many" : ""} ${showsMaps ? "" : "no-maps"}`,
           style: { "--stages": stages.map(([first]) => `var(--wire) ${hasLayers(first) ? "var(--stage)" : "auto"}`).join(" ") || "1fr" },
           children: [
-            model && /* @__PURE__ */ a3(Photo, { model: model.name, sent, hasArrived: step >= stages.length, actions: actions2 }),
+            model && /* @__PURE__ */ a3(Photo, { model: model.name, sent, hasArrived: step >= stages.length && waiting === void 0, waiting, actions: actions2 }),
             /* @__PURE__ */ a3("ol", { class: "stages", children: stages.map((stage, i3) => /* @__PURE__ */ a3("li", { class: "stage", style: { "--column": columnOf(i3) }, children: [
               /* @__PURE__ */ a3(StageHead, { stage, layers, notes: notesOf(stage, copies), sent: i3 < step ? sent : void 0 }),
               holders.map((holder) => {
@@ -2178,13 +2796,15 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
                 model.name,
                 "/output"
               ] }),
-              "."
+              ".",
+              " ",
+              /* @__PURE__ */ a3("button", { class: "link", onClick: () => actions2.showForm({ kind: "client", model: model.name }), children: "Connect a client" })
             ] }),
             sent && /* @__PURE__ */ a3(Travellers, { stages, step, sent })
           ]
         }
       ) }),
-      photos.length > 1 && /* @__PURE__ */ a3(Photos, { photos, shown: sent, actions: actions2 }),
+      photos.length > 1 && /* @__PURE__ */ a3(Photos, { photos, shown: sent, cluster, actions: actions2 }),
       model?.problem && !state2.isSilent && /* @__PURE__ */ a3("p", { class: "hint warning", children: [
         model.name,
         ": ",
@@ -2194,9 +2814,6 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       sent && partitions.filter(hasLayers).length === 1 && /* @__PURE__ */ a3("p", { class: "hint dim", children: "This model is not split, so its feature maps stay inside one worker." })
     ] });
   }
-
-  // src/state.ts
-  var VIEWS = ["cluster", "cameras", "visits"];
 
   // src/timeline.tsx
   function rowsOf2(spans) {
@@ -2216,7 +2833,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     return [...rows.values()];
   }
   var markOf = ({ failure, again, outcome: outcome2, text }) => failure ? "✕" : again ? "↻" : text.startsWith("checkpoint") ? "◆" : outcome2 === "agreed" ? "✓" : "";
-  function Timeline({ job }) {
+  function Timeline({ job, isExplained }) {
     const end = Math.max(1, job.latency_ms, ...job.timeline.map(({ ms }) => ms));
     const percent = (ms) => `${100 * ms / end}%`;
     const resumptions = job.timeline.filter(({ event }) => event === "resumed" || event === "recovered");
@@ -2250,7 +2867,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         /* @__PURE__ */ a3("span", { children: "◆ The hub has stored this partition’s output, so it need not run again." }),
         resumptions.length > 0 && /* @__PURE__ */ a3("span", { children: "┊ The job resumed here." })
       ] }),
-      job.waits_for.length > 0 && /* @__PURE__ */ a3("p", { class: "warning", children: [
+      job.waits_for.length > 0 && !isExplained && /* @__PURE__ */ a3("p", { class: "warning", children: [
         "Waiting for ",
         job.waits_for.join("; ")
       ] })
@@ -2259,20 +2876,20 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   function CheckpointRow({ job, checkpoint, actions: actions2 }) {
     const { partition, worker, tensor, shape, digest, agree, differ, kept } = checkpoint;
     const [drawn, setDrawn] = s2([]);
-    const draw = () => actions2.fetchChannels(job, tensor).then(setDrawn, setDrawn);
+    const draw2 = () => actions2.fetchChannels(job, tensor).then(setDrawn, setDrawn);
     const votes = `${list(agree)} agreed${differ.length > 0 ? `, ${list(differ)} differed` : ""}`;
     return /* @__PURE__ */ a3("li", { title: tensor, children: [
       /* @__PURE__ */ a3("b", { children: partition }),
       " ",
       [`from ${worker}`, shape.join("×"), bytes(checkpoint.bytes), digest.slice(0, 8), agree.length > 0 && votes].filter(Boolean).join(" · "),
       " ",
-      kept ? shape.length > 1 && /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Draw ${partition}`, onClick: draw, children: "Draw" }) : /* @__PURE__ */ a3("span", { class: "dim", children: "no longer needed" }),
+      kept ? shape.length > 1 && /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Draw ${partition}`, onClick: draw2, children: "Draw" }) : /* @__PURE__ */ a3("span", { class: "dim", children: "no longer needed" }),
       drawn instanceof Error ? /* @__PURE__ */ a3("p", { class: "warning", children: sentence(drawn.message) }) : /* @__PURE__ */ a3("p", { class: "planes", children: drawn.map((one) => /* @__PURE__ */ a3(Plane, { channel: one }, one.index)) })
     ] });
   }
-  var JobView = ({ followed: { job, problem, whole, checkpoints = [] }, actions: actions2 }) => /* @__PURE__ */ a3("div", { class: "job", children: [
-    /* @__PURE__ */ a3("div", { role: "status", children: whole && !problem ? /* @__PURE__ */ a3(Outcome, { job: whole }) : /* @__PURE__ */ a3("p", { class: problem ? "bad" : "answer", children: problem ?? "waiting" }) }),
-    whole && /* @__PURE__ */ a3(Timeline, { job: whole }),
+  var JobView = ({ followed: { job, problem, whole, checkpoints = [] }, waiting, actions: actions2 }) => /* @__PURE__ */ a3("div", { class: "job", children: [
+    /* @__PURE__ */ a3("div", { role: "status", children: whole && !problem && !waiting ? /* @__PURE__ */ a3(Outcome, { job: whole }) : /* @__PURE__ */ a3("p", { class: problem ? "bad" : "answer", children: problem ?? waiting ?? "Asking the hub…" }) }),
+    whole && /* @__PURE__ */ a3(Timeline, { job: whole, isExplained: Boolean(waiting) }),
     checkpoints.length > 0 && /* @__PURE__ */ a3("h3", { class: "hint", children: "Checkpoints" }),
     /* @__PURE__ */ a3("ul", { class: "checkpoints", children: checkpoints.map((one) => /* @__PURE__ */ a3(CheckpointRow, { job, checkpoint: one, actions: actions2 }, job + one.tensor)) })
   ] });
@@ -2301,7 +2918,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const at = new Date(first.captured_unix_ms);
     const last = events.at(-1) ?? first;
     const places = new Set(events.map(({ zone, line, direction }) => line ? `${line}: ${directionName(state2.reports.get(first.camera)?.camera, line, direction)}` : zone).filter(Boolean));
-    return /* @__PURE__ */ a3("li", { class: "visit", "data-sequence": visit.sequence, children: /* @__PURE__ */ a3("button", { onClick: () => actions2.openVisit(visit), children: [
+    return /* @__PURE__ */ a3("li", { class: "visit", "data-sequence": visit.sequence, children: /* @__PURE__ */ a3("button", { onClick: () => actions2.go({ visit: visit.sequence }), children: [
       /* @__PURE__ */ a3("span", { class: "cropped", style: zoomOn(coverOf(visit)), children: /* @__PURE__ */ a3(Picture, { event: coverOf(visit), state: state2 }) }),
       /* @__PURE__ */ a3("b", { children: [
         first.label,
@@ -2321,7 +2938,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
   function VisitPanel({ visit, state: state2, actions: actions2 }) {
     const [first] = visit.events;
-    return /* @__PURE__ */ a3(Panel, { title: `${first.label} at ${cameraName(state2, first.camera)}`, onClose: () => actions2.openVisit(), children: /* @__PURE__ */ a3("div", { class: "whole-visit", children: [
+    return /* @__PURE__ */ a3(Panel, { title: `${first.label} at ${cameraName(state2, first.camera)}`, onClose: () => actions2.go({ visit: void 0 }), children: /* @__PURE__ */ a3("div", { class: "whole-visit", children: [
       /* @__PURE__ */ a3(Picture, { event: coverOf(visit), state: state2, path: pathOf(visit) }),
       first.recheck && /* @__PURE__ */ a3("p", { children: recheckText(first.recheck) }),
       latestReading(visit) && /* @__PURE__ */ a3("p", { children: latestReading(visit) }),
@@ -2329,8 +2946,13 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         /* @__PURE__ */ a3("time", { children: dateAndTime(new Date(event.captured_unix_ms)) }),
         eventText(event, state2.reports.get(event.camera)?.camera)
       ] }, event.id)) }),
+      visit.omitted && /* @__PURE__ */ a3("p", { class: "dim", children: [
+        "The hub is being asked for ",
+        visit.omitted,
+        " more."
+      ] }),
       /* @__PURE__ */ a3("p", { children: /* @__PURE__ */ a3("button", { class: "link", onClick: () => {
-        actions2.openVisit();
+        actions2.go({ visit: void 0 });
         actions2.showForm({ kind: "forget-visits", name: first.camera, visit: String(visit.sequence) });
       }, children: [
         "Delete visit ",
@@ -2345,15 +2967,12 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     "Any time": () => []
   };
   function Filters({ state: state2, actions: actions2 }) {
-    const filter = state2.visitFilter;
-    const narrow = (change2) => actions2.filterVisits({ ...filter, ...change2, pages: [] });
-    const events = state2.visitPage.visits.map((visit) => visit.events[0]);
+    const { filter } = state2.place;
+    const narrow = (change2, how) => actions2.go({ filter: { ...filter, ...change2, pages: [] } }, how);
+    const events = state2.visitPage?.visits.map((visit) => visit.events[0]) ?? [];
     const cameras = [.../* @__PURE__ */ new Set([...state2.reports.keys(), ...events.map(({ camera }) => camera), filter.name ?? ""])].filter(Boolean).sort();
-    const [preset, setPreset] = s2({ ...filter, presses: 0 });
-    const choose = ([since_unix_ms, until_unix_ms]) => {
-      narrow({ since_unix_ms, until_unix_ms });
-      setPreset({ ...filter, since_unix_ms, until_unix_ms, presses: preset.presses + 1 });
-    };
+    const preset = A2(() => filter, [state2.arrivals]);
+    const choose = ([since_unix_ms, until_unix_ms]) => narrow({ since_unix_ms, until_unix_ms });
     return /* @__PURE__ */ a3("div", { class: "filters", role: "search", children: [
       /* @__PURE__ */ a3("label", { children: [
         "Camera",
@@ -2371,7 +2990,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
             list: "labels",
             placeholder: "All, or person, car",
             value: filter.label ?? "",
-            onInput: (event) => narrow({ label: event.currentTarget.value || void 0 })
+            onInput: (event) => narrow({ label: event.currentTarget.value || void 0 }, "typing")
           }
         )
       ] }),
@@ -2382,9 +3001,9 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
           {
             type: "datetime-local",
             defaultValue: localInput(preset[key]),
-            onInput: (event) => narrow({ [key]: Math.max(Date.parse(event.currentTarget.value), 1) || void 0 })
+            onInput: (event) => narrow({ [key]: Math.max(Date.parse(event.currentTarget.value), 1) || void 0 }, "typing")
           },
-          preset.presses
+          state2.arrivals
         )
       ] }, key)),
       /* @__PURE__ */ a3("datalist", { id: "labels", children: [...new Set(events.map(({ label }) => label))].sort().map((label) => /* @__PURE__ */ a3("option", { value: label }, label)) }),
@@ -2395,13 +3014,19 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     ] });
   }
   function Visits({ state: state2, actions: actions2 }) {
-    const { visitFilter: filter, visitPage: { visits, more, problem } } = state2;
+    const { place: { filter }, visitPage } = state2;
+    if (!visitPage || state2.isSilent && visitPage.visits.length === 0) return /* @__PURE__ */ a3(Unknown, { what: "visits", state: state2 });
+    const { visits, more, problem, note } = visitPage;
     const { pages, ...conditions } = filter;
-    const turnTo = (other) => actions2.filterVisits({ ...filter, pages: other });
+    const turnTo = (other) => actions2.go({ filter: { ...filter, pages: other } });
     const last = visits.at(-1);
     return /* @__PURE__ */ a3($, { children: [
       problem && /* @__PURE__ */ a3("p", { class: "warning", children: problem }),
-      !problem && !last && /* @__PURE__ */ a3("p", { class: "dim", children: Object.values(conditions).some(Boolean) ? "No visit matches these filters." : "No camera has seen an object yet." }),
+      !problem && !last && /* @__PURE__ */ a3("p", { class: "dim", children: [
+        Object.values(conditions).some(Boolean) ? "No visit matches these filters." : "No camera has seen an object yet.",
+        " ",
+        note
+      ] }),
       byDay(visits, /* @__PURE__ */ new Date()).map(([day, own]) => /* @__PURE__ */ a3("div", { children: [
         /* @__PURE__ */ a3("h3", { class: "day", children: day }),
         /* @__PURE__ */ a3("ul", { class: "visits", children: own.map((visit) => /* @__PURE__ */ a3(Tile, { visit, state: state2, actions: actions2 }, visit.sequence)) })
@@ -2480,7 +3105,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   function Tabs({ state: state2, actions: actions2 }) {
     const hasCameraTabs = state2.showsCameraTabs || state2.cluster?.status.cameras || state2.reports.size > 0 || state2.latest.length > 0;
     return /* @__PURE__ */ a3("nav", { children: [
-      VIEWS.slice(0, hasCameraTabs ? void 0 : 1).map((view) => /* @__PURE__ */ a3("a", { href: `#${view}`, "aria-current": view === state2.view ? "page" : void 0, children: view }, view)),
+      VIEWS.slice(0, hasCameraTabs ? void 0 : 1).map((view) => /* @__PURE__ */ a3("a", { href: `#${view}`, "aria-current": view === state2.place.view ? "page" : void 0, children: view }, view)),
       !hasCameraTabs && /* @__PURE__ */ a3("button", { class: "link", onClick: actions2.showCameraTabs, children: "Show camera tabs" })
     ] });
   }
@@ -2489,6 +3114,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const status = cluster?.status;
     const trouble = connection === "lost" ? "The broker is unreachable; reconnecting." : problem || status?.problem;
     const failedCameras = status?.cameras?.failed ?? 0;
+    const awaited = cluster?.workers.filter((worker) => worker.awaited).length ?? 0;
     const offlineGateways = status?.gateways?.filter(({ online }) => !online).length ?? 0;
     return /* @__PURE__ */ a3("header", { class: "head", children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
@@ -2503,8 +3129,12 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
           status.workers_quarantined.length,
           " of them quarantined"
         ] }),
-        status.workers_offline > 0 && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
-          status.workers_offline,
+        awaited > 0 && /* @__PURE__ */ a3("li", { class: "badge", children: [
+          awaited,
+          " not heard yet"
+        ] }),
+        status.workers_offline > awaited && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
+          status.workers_offline - awaited,
           " offline"
         ] }),
         failedCameras > 0 && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
@@ -2567,7 +3197,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     );
   }
   function VisitsView({ state: state2, actions: actions2 }) {
-    const hasLines = state2.counts.length > 0 || [...state2.reports.values()].some(({ camera }) => camera.lines);
+    const hasLines = state2.counts?.length || [...state2.reports.values()].some(({ camera }) => camera.lines);
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3(Section, { title: "Visits", wide: true, children: [
         /* @__PURE__ */ a3("details", { open: innerWidth > 500, children: [
@@ -2576,13 +3206,13 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         ] }),
         /* @__PURE__ */ a3(Visits, { state: state2, actions: actions2 })
       ] }),
-      hasLines && /* @__PURE__ */ a3(
+      Boolean(hasLines) && /* @__PURE__ */ a3(
         Section,
         {
           title: "Counts",
           wide: true,
-          extra: !state2.visitFilter.since_unix_ms && /* @__PURE__ */ a3("span", { class: "dim", children: "One week; set From for more" }),
-          button: { text: "Download CSV", onClick: () => downloadCounts(state2) },
+          extra: !state2.place.filter.since_unix_ms && /* @__PURE__ */ a3("span", { class: "dim", children: "One week; set From for more" }),
+          button: state2.counts && { text: "Download CSV", onClick: () => downloadCounts(state2) },
           children: /* @__PURE__ */ a3(Counts, { state: state2 })
         }
       ),
@@ -2592,8 +3222,12 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   function ClusterView({ state: state2, actions: actions2, cluster }) {
     const { opened } = state2;
     const { models } = cluster;
-    const model = models.find(({ name }) => name === state2.shown) ?? models[0];
-    const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model?.name, onChange: (event) => actions2.show(event.currentTarget.value), children: models.map(({ name }) => /* @__PURE__ */ a3("option", { children: name }, name)) });
+    const model = models.find(({ name }) => name === state2.place.model) ?? models[0];
+    const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model?.name, onChange: (event) => actions2.go({ model: event.currentTarget.value }), children: models.map(({ name }) => /* @__PURE__ */ a3("option", { children: name }, name)) });
+    const versions = model?.revision && /* @__PURE__ */ a3("button", { class: "link", onClick: () => actions2.showForm({ kind: "versions", model: model.name }), children: [
+      "Revision ",
+      model.revision.slice(0, 8)
+    ] });
     const unknown = state2.isSilent && /* @__PURE__ */ a3("p", { class: "dim", children: "There are no figures while the hub is silent." });
     const hasVotes = state2.verdicts.length > 0;
     return /* @__PURE__ */ a3($, { children: [
@@ -2602,27 +3236,38 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         {
           title: "Network",
           wide: true,
-          extra: choice || /* @__PURE__ */ a3("span", { children: model?.name }),
+          extra: model && /* @__PURE__ */ a3("span", { class: "chosen", children: [
+            choice || /* @__PURE__ */ a3("span", { children: model.name }),
+            versions
+          ] }),
           button: { text: "Deploy model", onClick: () => actions2.showForm({ kind: "deploy" }) },
           children: [
             !model && /* @__PURE__ */ a3("p", { children: [
-              "No model is deployed: ",
-              /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" })
+              "No model is deployed. Click Deploy model, or run ",
+              /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" }),
+              "."
+            ] }),
+            model && state2.place.model && state2.place.model !== model.name && /* @__PURE__ */ a3("p", { class: "warning", children: [
+              "No model is called ",
+              state2.place.model,
+              ", so this is ",
+              model.name,
+              "."
             ] }),
             /* @__PURE__ */ a3(Network, { state: state2, actions: actions2, cluster, model })
           ]
         }
       ),
       /* @__PURE__ */ a3(Section, { title: "Incidents", children: /* @__PURE__ */ a3(Incidents, { state: state2, cluster }) }),
-      /* @__PURE__ */ a3(Section, { title: "Throughput", children: unknown || /* @__PURE__ */ a3(Throughput, { state: state2, cluster }) }),
-      /* @__PURE__ */ a3(Section, { title: "Jobs", wide: !hasVotes, children: unknown || /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2 }) }),
+      /* @__PURE__ */ a3(Section, { title: "Throughput", children: unknown || /* @__PURE__ */ a3(Throughput, { state: state2, cluster, actions: actions2 }) }),
+      /* @__PURE__ */ a3(Section, { title: "Jobs", wide: !hasVotes, children: unknown || /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2, cluster }) }),
       hasVotes && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) }),
-      opened && /* @__PURE__ */ a3(Panel, { title: opened.whole?.name || `Job ${opened.job}`, onClose: () => actions2.open(), children: /* @__PURE__ */ a3(JobView, { followed: opened, actions: actions2 }) })
+      opened && /* @__PURE__ */ a3(Panel, { title: opened.whole?.name || `Job ${opened.job}`, onClose: () => actions2.go({ job: void 0 }), children: /* @__PURE__ */ a3(JobView, { followed: opened, waiting: opened.whole && waitingText(opened.whole, cluster), actions: actions2 }) })
     ] });
   }
   function Page({ state: state2, actions: actions2 }) {
     if (state2.connection === "password") return /* @__PURE__ */ a3(Password, { state: state2, actions: actions2 });
-    const { cluster, view } = state2;
+    const { cluster, place: { view } } = state2;
     if (!cluster || !view) {
       return /* @__PURE__ */ a3("main", { children: [
         /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
@@ -2637,203 +3282,43 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     ] });
   }
 
-  // src/tracks.ts
-  var MAX_RESULTS = 200;
-  var MAX_FOLLOWED_FPS = 60;
-  var Tracks = class {
-    byJob = /* @__PURE__ */ new Map();
-    add({ job, detections }, shown) {
-      if (!detections) return;
-      this.byJob.delete(job);
-      this.byJob.set(job, detections);
-      for (const oldest of this.byJob.keys()) {
-        if (this.byJob.size <= MAX_RESULTS) break;
-        if (!shown.some((answer) => answer.job === oldest)) this.byJob.delete(oldest);
-      }
-    }
-    of(answer) {
-      const detections = this.byJob.get(answer.job);
-      return detections && { ...answer, detections };
-    }
-  };
-
-  // src/main.tsx
-  var LOOK_MS = 1500;
-  var QUICK_LOOK_MS = 250;
-  var QUICK_LOOKS_MS = 3e3;
-  var MOVES_MS = 6e4;
-  var LOOK_AT_REST_MS = 5e3;
-  var PICTURES_MS = 1e3;
-  var RECENT_MS = 5e3;
-  var EVENTS_MS = 2e3;
+  // src/poll_visits.ts
   var VISITS_PER_PAGE = 24;
-  var COUNTS_MS = 15e3;
-  var MAX_INCIDENTS = 100;
-  var RECENT_JOBS = 100;
-  var THUMBNAILS_PER_POLL = 2;
-  var THUMBNAIL_PIXELS = 640;
-  var PHOTOS_AT_ONCE = 4;
-  var state = {
-    connection: "connecting",
-    problem: "",
-    at: 0,
-    gone: /* @__PURE__ */ new Set(),
-    isSilent: false,
-    incidents: [],
-    resultsPerSecond: [],
-    moves: [],
-    plans: /* @__PURE__ */ new Map(),
-    shown: new URLSearchParams(location.search).get("model") ?? void 0,
-    photos: [],
-    failures: [],
-    cameraNames: [],
-    verdicts: [],
-    minutes: [],
-    pictures: /* @__PURE__ */ new Map(),
-    reports: /* @__PURE__ */ new Map(),
-    latest: [],
-    recent: [],
-    tracks: new Tracks(),
-    removed: /* @__PURE__ */ new Map(),
-    visitFilter: { pages: [] },
-    visitPage: { visits: [], more: false },
-    counts: [],
-    eventPictures: /* @__PURE__ */ new Map()
-  };
-  var hub;
-  var drawing = false;
-  var changedAt = 0;
-  var isLoggingIn = false;
   var hasLookedAtHistory = false;
-  function change(news) {
-    Object.assign(state, news);
-    if (drawing) return;
-    drawing = true;
-    requestAnimationFrame(() => {
-      drawing = false;
-      J(/* @__PURE__ */ a3(Page, { state, actions }), document.body);
-    });
-  }
-  var noteSources = (jobs) => change({ latest: latestPerSource([...state.latest, ...jobs.filter((job) => !job.from_gateway)]) });
-  async function lookAtRecentJobs() {
-    const { jobs } = await hub.ask("jobs", { state: "done", most: RECENT_JOBS });
-    change({ recent: jobs });
-    noteSources(jobs);
-  }
-  var askForIncidents = () => hub.ask("incidents").then(({ incidents }) => incidents, () => state.incidents);
-  async function withOlder(latest) {
-    const oldest = latest.at(-1);
-    const index = state.incidents.findIndex(({ unix_ms, text }) => unix_ms === oldest?.unix_ms && text === oldest.text);
-    return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MAX_INCIDENTS);
-  }
-  async function lookAtCluster() {
-    const overview = await hub.ask("overview").catch((error) => {
-      change({ isSilent: true });
-      throw error;
-    });
-    const { workers, models, partitions, status } = overview;
-    const jobs = overview.jobs.sort((a4, b) => (b.finished_unix_ms ?? Infinity) - (a4.finished_unix_ms ?? Infinity) || 0);
-    workers.sort((a4, b) => a4.id.localeCompare(b.id, "en", { numeric: true }));
-    const cluster = { workers, models, copies: partitions, jobs, status };
-    if (!state.cluster) await lookAtRecentJobs();
-    noteSources(jobs);
-    const incidents = await withOlder(overview.incidents);
-    const now = performance.now();
-    const moves = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({ at }) => now - at < MOVES_MS)];
-    if (!state.view) location.replace(status.cameras ? "#cameras" : "#cluster");
-    const previous = state.cluster && { workers: state.cluster.workers, copies: state.cluster.copies, at: state.at };
-    change({ cluster, previous, at: now, gone: /* @__PURE__ */ new Set(), problem: "", isSilent: false, isHubDown: false });
-    change({ incidents, moves, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second });
-    for (const plan of state.plans.keys()) {
-      if (!models.some((model) => model.plan === plan)) state.plans.delete(plan);
-    }
-    for (const { name, plan } of models) {
-      if (!plan || state.plans.has(plan)) continue;
-      const model = await hub.ask("model", { name });
-      if (model.plan_json) state.plans.set(model.plan, model.plan_json.partitions);
-      change({});
-    }
-  }
-  async function lookAtHour() {
-    const { minutes } = await hub.ask("hour");
-    change({ minutes });
-  }
-  async function lookAtPictures() {
-    const isOpen = state.view === "cameras";
-    if (!isOpen) hub.followResults(false);
-    if (!isOpen && state.picturesAllowed) return;
-    const reply = await hub.ask("pictures").catch((error) => error);
-    if (reply instanceof Error) {
-      if (reply.cause === "unsupported") change({ picturesAllowed: false, pictures: /* @__PURE__ */ new Map() });
-      return;
-    }
-    noteSources(reply.pictures);
-    if (!isOpen) return change({ picturesAllowed: true });
-    const cameraFps = [...state.reports.values()].reduce((sum, { camera }) => sum + camera.measured_fps, 0);
-    const isShown = !document.hidden;
-    hub.followResults(isShown && cameraFps <= MAX_FOLLOWED_FPS);
-    const order = [...state.pictures.keys()];
-    const outdated = latestPerSource(reply.pictures).filter((job) => state.pictures.get(keyOf(job))?.job !== job.job).sort((a4, b) => order.indexOf(keyOf(a4)) - order.indexOf(keyOf(b)));
-    let budget = isShown ? THUMBNAILS_PER_POLL : 0;
-    for (const job of outdated) {
-      if (budget === 0) break;
-      const picture = await hub.ask("picture", { name: job.job, pixels: THUMBNAIL_PIXELS }).catch(() => null);
-      if (!picture) continue;
-      budget--;
-      state.pictures.delete(keyOf(job));
-      state.pictures.set(keyOf(job), picture);
-    }
-    for (const key of order) {
-      const isOfCamera = [...state.reports.values()].some(({ camera }) => pictureKeyOf(camera) === key);
-      if (!(isOfCamera ? reply.pictures : state.latest).some((job) => keyOf(job) === key)) state.pictures.delete(key);
-    }
-    change({ picturesAllowed: true });
-  }
-  async function lookAtCameras() {
-    const known = [...state.reports.keys()];
-    if (known.length === 0 && state.view !== "cameras") return;
-    const reply = await hub.ask("cameras").catch(() => void 0);
-    if (!reply) return;
-    const cameraNames = reply.cameras.map(({ name }) => name);
-    for (const name of known.filter((one) => !cameraNames.includes(one))) dropCamera(name);
-    change({ cameraNames });
-  }
-  function dropCamera(name) {
-    const report = state.reports.get(name);
-    if (report) state.pictures.delete(pictureKeyOf(report.camera));
-    state.reports.delete(name);
-    change({ cameraNames: state.cameraNames.filter((other) => other !== name), showsCameraTabs: true });
-  }
   async function lookAtHistory() {
     if (hasLookedAtHistory || !state.cluster) return;
     const replies = await Promise.all([hub.ask("visits", { most: 1 }), hub.ask("counts", { since_unix_ms: spanOf({}, /* @__PURE__ */ new Date()).since })]).catch(() => void 0);
     if (!replies) return;
     hasLookedAtHistory = true;
     const [{ visits }, { days }] = replies;
-    if (visits.length > 0 || days.some(({ counts }) => counts.length > 0)) actions.showCameraTabs();
+    if (visits.length > 0 || days.some(({ counts }) => counts.length > 0)) change({ showsCameraTabs: true });
   }
-  async function findVisit(number) {
+  async function wholeVisit(number, listed) {
+    const known = state.visit;
+    if (listed && !listed.omitted) return listed;
+    if (known && !known.omitted && (!listed || listed.events.at(-1)?.id === known.events.at(-1)?.id)) return known;
     const pages = await Promise.all(["", "rejected"].map((kind) => hub.ask("visits", { before: number + 1, most: 1, state: kind })));
     return pages.flatMap(({ visits }) => visits).find(({ sequence }) => sequence === number);
   }
+  function pageAfter(error) {
+    if (error.cause === void 0) return void 0;
+    if (error.cause === "not_found") return { visits: [], more: false, note: sentence(error.message) };
+    return { visits: [], more: false, problem: `The hub cannot list visits: ${error.message}.` };
+  }
   async function lookAtVisits() {
-    if (state.view !== "visits") return lookAtHistory();
-    const filter = state.visitFilter;
-    const { pages, ...conditions } = filter;
-    const page = await hub.ask("visits", { ...conditions, before: pages.at(-1), most: VISITS_PER_PAGE }).catch((error) => {
-      if (error.cause === void 0) return state.visitPage;
-      return { visits: [], more: false, problem: `The hub cannot list visits: ${error.message}.` };
-    });
-    const address = location.hash;
-    const number = Number(address.match(/^#visit\/(\d+)$/)?.[1]);
-    const visit = page.visits.find(({ sequence }) => sequence === number) ?? state.visit ?? (number ? await findVisit(number) : void 0);
-    if (filter !== state.visitFilter || address !== location.hash) return;
-    if (number && !visit) page.problem ??= `The visit ${number} is not stored any more.`;
+    const { place } = state;
+    if (place.view !== "visits") return lookAtHistory();
+    const { pages, ...conditions } = place.filter;
+    const page = await hub.ask("visits", { ...conditions, before: pages.at(-1), most: VISITS_PER_PAGE }).catch(pageAfter);
+    if (!page) return;
+    const visit = place.visit ? await wholeVisit(place.visit, page.visits.find(({ sequence }) => sequence === place.visit)) : void 0;
+    if (place !== state.place) return;
+    if (place.visit && !visit) page.problem ??= `The visit ${place.visit} is not stored any more.`;
     const covers = [...visit ? [visit] : [], ...page.visits].map(coverOf);
     const eventPictures = new Map([...state.eventPictures].filter(([id]) => covers.some((event) => event.id === id)));
     change({ visitPage: page, visit, eventPictures });
     for (const { id, has_picture } of covers) {
-      if (document.hidden || filter !== state.visitFilter) break;
+      if (document.hidden || place !== state.place) break;
       if (!has_picture || eventPictures.has(id)) continue;
       const picture = await hub.ask("event_picture", { name: id }).catch((error) => error);
       if (!(picture instanceof Error)) change({ eventPictures: eventPictures.set(id, picture.jpeg) });
@@ -2841,8 +3326,9 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     }
   }
   async function lookAtCounts() {
-    if (state.view !== "visits" || document.hidden) return;
-    const { since, until } = spanOf(state.visitFilter, /* @__PURE__ */ new Date());
+    const { view, filter } = state.place;
+    if (view !== "visits" || document.hidden) return;
+    const { since, until } = spanOf(filter, /* @__PURE__ */ new Date());
     const counts = [];
     for (let more = true; more; ) {
       const since_unix_ms = Math.max(0, (counts.at(-1)?.unix_ms ?? -Infinity) + 864e5, since);
@@ -2851,247 +3337,24 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       counts.push(...page.days);
       more = page.more;
     }
-    change({ counts });
+    if (filter === state.place.filter) change({ counts });
   }
-  async function sendPhoto(photo, file) {
-    photo.unsent = void 0;
-    const refuse = (problem) => {
-      photo.problem = problem;
-      change({});
-    };
-    const bytes2 = await file.arrayBuffer().catch(() => refuse(`The browser cannot read ${photo.name}.`));
-    const keepsMaps = photo === state.sent && state.cluster?.models.some((one) => one.name === photo.model && hasFeatureMaps(one));
-    if (bytes2) hub.send(photo.job, photo.model, new Uint8Array(bytes2), file.name, Boolean(keepsMaps), refuse);
-  }
-  var photosUnderWay = () => state.photos.filter((photo) => !isFinished(photo)).filter((photo, i3) => i3 < PHOTOS_AT_ONCE || !photo.unsent);
-  async function lookAtJobs() {
-    for (const photo of photosUnderWay()) {
-      if (photo.unsent) await sendPhoto(photo, photo.unsent);
-    }
-    for (const followed of [...photosUnderWay(), state.opened]) {
-      if (!followed || isFinished(followed)) continue;
-      try {
-        const whole = await hub.ask("job", { name: followed.job });
-        const isDrawn = followed === state.sent || followed === state.opened;
-        Object.assign(followed, { whole }, isDrawn && await hub.ask("checkpoints", { name: followed.job }).catch(() => ({})));
-      } catch (error) {
-        if (error.cause && followed === state.opened) followed.problem = "The hub does not keep this job any more.";
-      }
-      change({});
-    }
-  }
-  async function lookAtMaps() {
-    const { sent } = state;
-    if (!sent || state.picturesAllowed === false) return;
-    for (const tensor of missingMaps(stagesOf(state.plans.get(sent.whole?.plan ?? "") ?? []), sent)) {
-      if (sent !== state.sent) return;
-      const channels = await actions.fetchChannels(sent.job, tensor).catch(({ message }) => {
-        sent.mapsProblem = `A feature map cannot be drawn: ${message}.`;
-        return [];
-      });
-      sent.maps.set(tensor, byDetail(channels));
-      change({});
-    }
-  }
-  function repeat(look, pause) {
-    let timer;
-    let looking = false;
-    let again = false;
-    const run = async () => {
-      clearTimeout(timer);
-      if (looking) {
-        again = true;
-        return;
-      }
-      looking = true;
-      const asked = hub;
-      if (state.connection === "connected") await look().catch((error) => asked.isClosed || change({ problem: error.message }));
-      looking = false;
-      timer = setTimeout(run, again ? 0 : pause());
-      again = false;
-    };
-    run();
-    return run;
-  }
-  var whileSeen = (ms) => () => document.hidden ? Math.max(ms, LOOK_AT_REST_MS) : ms;
-  var explanation;
-  function explainRefusal() {
-    explanation ??= checkAccess().catch(({ message }) => message.includes("dashboard_origins") && change({ problem: sentence(message) }));
-  }
-  var refusalOf = (user) => user?.session ? "Your session has ended. Log in again." : user ? "The broker refuses this name or password." : "";
-  function connect(user, refusal = refusalOf(user)) {
-    hub?.close();
-    if (!user) change({ connection: "connecting" });
-    const url = `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}${location.pathname.replace(/[^/]*$/, "")}`;
-    hub = new Hub(url, {
-      connected: (host) => {
-        saveUser(user);
-        if (user?.session) useGatewayAt(host);
-        change({ connection: "connected", picturesAllowed: void 0 });
-        looks.forEach((look) => look());
-      },
-      disconnected: () => {
-        if (state.connection === "connecting") explainRefusal();
-        else if (state.connection !== "password") change({ connection: "lost", isSilent: true });
-      },
-      refused: () => {
-        saveUser();
-        change({ connection: "password", problem: refusal });
-      },
-      result: (result) => {
-        const shown = [...state.pictures.values()];
-        state.tracks.add(result, shown);
-        if (shown.some(({ job }) => job === result.job)) change({});
-      },
-      camera: (camera) => {
-        if (state.removed.has(camera.name) && state.removed.get(camera.name) === camera.revision) return;
-        state.removed.delete(camera.name);
-        if (!hasSameView(state.reports.get(camera.name)?.camera ?? camera, camera)) state.pictures.delete(pictureKeyOf(camera));
-        state.reports.set(camera.name, { camera, at: performance.now() });
-      },
-      status: (service, id, online) => {
-        if (service === "worker" && !online) change({ gone: /* @__PURE__ */ new Set([...state.gone, id]) });
-        if (service === "hub") change(online ? { isHubDown: false, picturesAllowed: void 0 } : { isHubDown: true, isSilent: true });
-      },
-      changed: () => {
-        changedAt = performance.now();
-        looks[0]?.();
-      }
-    }, user);
-  }
-  async function logIn(name, password) {
-    if (isLoggingIn) return;
-    isLoggingIn = true;
-    change({ problem: "" });
-    try {
-      const session = await startSession(name, password);
-      if (session?.session) rememberSession(session.session);
-      connect({ name, ...session ?? { password } });
-    } catch (error) {
-      const problem = sentence(error.message);
-      if (error instanceof Unavailable) change({ problem });
-      else connect({ name, password }, problem);
-    }
-    isLoggingIn = false;
-  }
-  async function logInWith(link) {
-    hub?.close();
-    change({ connection: "connecting", problem: "" });
-    try {
-      const user = await claimLink(link);
-      saveUser(user);
-      connect(user);
-    } catch (error) {
-      const problem = sentence(error.message);
-      if (error instanceof Unavailable) {
-        change({ problem });
-        setTimeout(logInWith, LOOK_MS, link);
-      } else if (savedUser()) {
-        connect(savedUser(), problem);
-      } else {
-        change({ connection: "password", problem });
-      }
-    }
-  }
-  function takeLink() {
-    const link = location.hash.match(/^#login=(.*)$/)?.[1];
-    if (link === void 0) return false;
-    history.replaceState(null, "", location.pathname + location.search + (state.view ? `#${state.view}` : ""));
-    logInWith(link);
-    return true;
-  }
-  function leave() {
-    hub.close();
-    saveUser();
-    location.reload();
-  }
-  var actions = {
-    logIn,
-    showLogin: () => {
-      hub.close();
-      change({ connection: "password", problem: "" });
-    },
-    logOut: async () => {
-      await Promise.allSettled(takeSessions().map(endSession));
-      saveUser();
-      logOutOtherTabs();
-      leave();
-    },
-    // The query stays in the address while its fragment moves between views, jobs and visits.
-    show: (model) => {
-      const address = new URL(location.href);
-      address.searchParams.set("model", model);
-      history.replaceState(null, "", address);
-      change({ shown: model });
-    },
-    // `hyps deploy` may derive another name than the file's.
-    showAfter: async (deployment, name) => {
-      const before = state.cluster?.models ?? [];
-      const output = await deployment();
-      const { models } = await hub.ask("models").catch(() => ({ models: [] }));
-      const changed = models.filter((one) => !before.some((old) => old.name === one.name && old.revision === one.revision));
-      actions.show((models.find((one) => one.name === name) ?? changed[0])?.name ?? name);
-      return output;
-    },
-    send: (model, dropped) => {
-      if (dropped.length === 0) return;
-      const added = dropped.map(({ name, file, problem }) => ({ job: newJobName(), model, name, problem, unsent: file, url: file ? URL.createObjectURL(file) : "", maps: /* @__PURE__ */ new Map() }));
-      for (const { url } of state.photos.filter(isFinished)) URL.revokeObjectURL(url);
-      change({ photos: [...added, ...state.photos.filter((photo) => !isFinished(photo))], sent: added[0] });
-      looks[1]?.();
-    },
-    follow: (sent) => change({ sent }),
-    open: (job) => {
-      history.replaceState(null, "", job ? `#job/${job}` : "#cluster");
-      change({ opened: job ? { job } : void 0 });
-      looks[1]?.();
-    },
-    // The hub does not know that a session's connection is an operator's, so the gateway asks for it.
-    fetchChannels: async (job, tensor) => {
-      const name = `${job}/${tensor}`;
-      const reply = currentUser()?.session ? JSON.parse(await perform("channels", { name })) : await hub.askAsOperator("channels", name);
-      return reply.channels;
-    },
-    showCameraTabs: () => change({ showsCameraTabs: true }),
-    showForm: (form) => change({ form }),
-    setFailures: (failures) => change({ failures }),
-    forget: ({ name, revision }) => {
-      state.removed.set(name, revision);
-      dropCamera(name);
-    },
-    filterVisits: (visitFilter) => {
-      change({ visitFilter });
-      looks[2]?.();
-      looks[3]?.();
-    },
-    openVisit: (visit) => {
-      history.replaceState(null, "", visit ? `#visit/${visit.sequence}` : "#visits");
-      change({ visit });
-    }
-  };
-  var looks = [];
-  function followAddress() {
-    const [kind, name] = location.hash.slice(1).split("/");
-    const view = kind === "job" ? "cluster" : kind === "visit" ? "visits" : VIEWS.find((one) => one === kind);
-    if (view && view !== "cluster") actions.showCameraTabs();
-    change({ view: view ?? state.view, form: void 0, visit: void 0, opened: kind === "job" && name ? { job: name } : void 0 });
-    looks.forEach((look) => look());
-  }
+
+  // src/main.tsx
+  var ALERT_MS = 3e3;
+  onChange(() => J(/* @__PURE__ */ a3(Page, { state, actions }), document.body));
   onLogOutElsewhere(leave);
-  addEventListener("hashchange", () => takeLink() || followAddress());
-  if (!takeLink()) {
-    followAddress();
-    connect(savedUser());
-  }
-  looks.push(
-    repeat(lookAtCluster, () => whileSeen(performance.now() - changedAt < QUICK_LOOKS_MS ? QUICK_LOOK_MS : LOOK_MS)()),
-    repeat(lookAtJobs, whileSeen(2 * QUICK_LOOK_MS)),
-    repeat(lookAtVisits, whileSeen(EVENTS_MS)),
-    repeat(lookAtCounts, whileSeen(COUNTS_MS)),
-    repeat(lookAtCameras, whileSeen(EVENTS_MS)),
-    repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
-    repeat(async () => state.view === "cameras" ? lookAtRecentJobs() : void 0, whileSeen(RECENT_MS)),
-    repeat(lookAtHour, whileSeen(COUNTS_MS)),
-    repeat(lookAtMaps, whileSeen(QUICK_LOOK_MS))
-  );
+  addEventListener("popstate", () => takeLink() || followAddress());
+  if (!takeLink()) connect(savedUser());
+  followAddress();
+  repeat(lookAtCluster, () => performance.now() - state.changedAt < ALERT_MS ? 250 : 1500);
+  repeat(lookAtHour, 15e3);
+  repeat(lookAtJobs, 500);
+  repeat(lookAtMaps, 250);
+  repeat(lookAtPhoto, 250);
+  repeat(lookAtVisits, 2e3);
+  repeat(lookAtCounts, 15e3);
+  repeat(lookAtCameras, 2e3);
+  repeat(lookAtPictures, () => state.picturesAllowed ? 1e3 : 5e3);
+  repeat(async () => state.place.view === "cameras" ? lookAtRecentJobs() : void 0, 5e3);
 })();

@@ -33,6 +33,16 @@ describe('A cluster with logins', () => {
     await page.close();
   });
 
+  test('does not blame the password while the gateway is away', async () => {
+    const page = await open(cluster.gatewayUrl);
+    await page.getByLabel('Name').fill('alice');
+    await page.getByLabel('Password').fill(cluster.passwords.alice);
+    await page.route('**', route => route.abort('connectionrefused'));
+    await button(page, 'Log in').click();
+    await page.getByRole('alert').getByText('The gateway is unreachable').waitFor();
+    await page.close();
+  });
+
   test('lets an operator act on each control node, and keeps no password', async () => {
     for (const url of cluster.nodeUrls) {
       const page = await logIn(cluster, 'alice', {url});
@@ -81,6 +91,11 @@ describe('A cluster with logins', () => {
     await showView(page, 'cluster');
     await page.locator('input[type=file]').setInputFiles(join(root, 'models/images/star.jpg'));
     await page.getByText('does not let this user send images').waitFor();
+    await button(page, 'Connect a client').click();
+    await page.getByLabel('The client’s name').fill('Door bell');
+    await page.getByText('sudo hyps access add door-bell --model shapes').waitFor();
+    await shoot(page, 'client', false);
+    await page.keyboard.press('Escape');
     await (await openPanel(page, `Drain ${worker}`)).getByText('log in as an operator').waitFor();
     await cluster.hyps('login', 'revoke', 'guest');
     await page.getByRole('alert').getByText('Your session has ended').waitFor();
