@@ -302,7 +302,6 @@ def headline():
     speedup = float(script_rows("split")["DETR on 6 x 160 MB, stream"][0])
     crash, worst = recovery_seconds()["Worker crashes"]
     silence, _ = recovery_seconds()["Worker unplugged, with a standby"]
-    (small, slow), *_, (large, fast) = vgg16_seconds().items()
     return (f"- Six Pi 5s that share the object detector DETR process {speedup:.1f} times as many "
             "images per second as one Pi 5. Each of the six has too little memory for the whole "
             "model.\n"
@@ -310,9 +309,7 @@ def headline():
             f"typically takes {crash * 1000:.0f} ms, and took {worst * 1000:.0f} ms in the worst "
             "trial.\n"
             f"- If you unplug a worker, results are delayed by about {silence:.2g} s, provided "
-            "that another worker has already loaded its partitions.\n"
-            f"- The classifier VGG16 has 528 MB of weights, but runs on a worker with {small} of "
-            f"memory. An image then takes {slow:.2g} s, instead of {fast:.2g} s with {large}.\n")
+            "that another worker has already loaded its partitions.\n")
 
 
 # The papers: docs/papers.md and results/README.md.
