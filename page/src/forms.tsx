@@ -7,7 +7,6 @@ import {Client, Deploy, Versions} from './model_forms';
 import type {Actions, Form, State} from './state';
 import {ActionForm, LateFailure, Panel} from './panel';
 import {pictureKeyOf} from './sources';
-import {takesWork} from './waiting';
 import {nameFor, titleOf} from './words';
 import {ZoneEditor} from './zones';
 
@@ -176,10 +175,13 @@ function contentOf(form: Form, state: State, actions: Actions) {
       return {title: `Remove ${titleOf(form.camera)}`, body: <RemoveCamera camera={form.camera} actions={actions} />};
     default: {
       const {kind, worker} = form;
-      const isLast = !state.cluster?.workers.some(other => other.id !== worker && takesWork(other));
+      const workers = state.cluster?.workers ?? [];
+      const isNeeded = workers.every(({id, online, draining, assigned}) => (id === worker ? !draining && assigned.length > 0 : !online || draining));
+      if (kind === 'drain' && isNeeded) {
+        return {title: `Drain ${worker}`, body: <p class="warning">No other worker can take its partitions. Start or resume another worker first.</p>};
+      }
       const [verb, options, text] = kind === 'drain'
-        ? ['Drain', [], isLast ? <span class="warning">No other worker can take its partitions. Images will wait until you resume it or start another.</span>
-          : 'Its partitions move to the other workers, so that you can stop it without interrupting a job.']
+        ? ['Drain', [], 'Its partitions move to the other workers, so that you can stop it without interrupting a job.']
         : ['Resume', ['--undo'], 'The worker may hold partitions again.'];
       const run = () => perform(kind, {name: worker});
       return {title: `${verb} ${worker}`, body: <ActionForm submit={verb} command={['drain', ...options, worker]} run={run}><p>{text}</p></ActionForm>};

@@ -21,7 +21,10 @@ async function deployFiles(fields: FormData, actions: Actions) {
     return [ending ? `${name}.${ending}` : file.name, file];
   }));
   if (files.size < chosen.length) throw new Error('Choose at most one .txt file and one .yaml file.');
-  return actions.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get('mode') === 'fast', String(fields.get('preprocess'))), name);
+  const output = await actions.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get('mode') === 'fast', String(fields.get('preprocess'))), name);
+  const lines = output.trim().split('\n');
+  const result = lines.findLast(line => line.includes(' is ready: '));
+  return [result, ...lines.filter(line => line !== result)].filter(Boolean).join('\n');  // The remarks follow it.
 }
 
 // These are the kinds of common/vision/image/kinds.cpp.

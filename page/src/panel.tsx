@@ -6,6 +6,7 @@ import {checkAccess, NoGateway, Unavailable} from './gateway';
 import {sentence, shellWords} from './words';
 
 const GATEWAY_PORT = 32168;
+const BUTTONS: Record<string, string> = {fast: 'Fast', undo: 'Resume'};
 
 const closePanelOf = (element: Element | null) => element?.closest('dialog')?.close();
 
@@ -50,6 +51,15 @@ function fieldsOf(form: HTMLFormElement): FormData {
   return fields;
 }
 
+// The gateway's messages name the command's options, and the form has a field of the same name for each.
+function withLabels(message: string, form: HTMLFormElement): string {
+  return message.replace(/`[^`]*`|(?<![\w-])--([a-z-]+)/g, (whole, option?: string) => {
+    const field = option ? form.querySelector(`[name="${option}"]`) : null;
+    const label = field?.closest('label')?.firstChild?.textContent?.replace(/[(;,].*/, '').trim() ?? BUTTONS[option ?? ''];
+    return label ? `“${label}”` : whole;
+  });
+}
+
 interface FormProps {
   submit: string;     // The button's text.
   command: string[] | ((fields: FormData) => string[]);  // The equivalent on the command line.
@@ -74,14 +84,16 @@ export function ActionForm({submit, command, run, children}: FormProps) {
     if (phase === 'done') return closePanelOf(button.current);
     if (phase === 'running' || refusal) return;
     const dialog = button.current?.closest('dialog');
+    const own = event.target as HTMLFormElement;
     setPhase('running');
     try {
-      setMessage(await run(fieldsOf(event.target as HTMLFormElement)));
+      setMessage(withLabels(await run(fieldsOf(own)), own));
       setPhase('done');
       button.current?.focus();
     } catch (error) {
-      if (!dialog?.open || !dialog.isConnected) return reportLate((error as Error).message);
-      setMessage((error as Error).message);
+      const failure = withLabels((error as Error).message, own);
+      if (!dialog?.open || !dialog.isConnected) return reportLate(failure);
+      setMessage(failure);
       setPhase('editing');
     }
   };

@@ -32,7 +32,7 @@ async function wholeVisit(number: number, listed?: Visit): Promise<Visit | undef
 
 function pageAfter(error: Error): VisitPage | undefined {
   if (error.cause === undefined) return undefined;  // The header reports a silent hub.
-  if (error.cause === 'not_found') return {visits: [], more: false, note: sentence(error.message)};  // A label may be half typed.
+  if (error.cause === 'not found') return {visits: [], more: false, note: sentence(error.message)};  // A label may be half typed.
   return {visits: [], more: false, problem: `The hub cannot list visits: ${error.message}.`};
 }
 

@@ -1,8 +1,6 @@
 // Says why a job cannot go on. Pure functions.
-import type {Job, Worker} from './api';
+import type {Job} from './api';
 import type {Cluster} from './state';
-
-export const takesWork = ({online, draining}: Worker) => online && !draining;
 
 /** It returns nothing for a job that has ended, or that only needs time. */
 export function waitingText({state, model}: Pick<Job, 'state' | 'model'>, {workers, models, status}: Cluster): string | undefined {
@@ -11,6 +9,5 @@ export function waitingText({state, model}: Pick<Job, 'state' | 'model'>, {worke
   if (workers.some(({awaited}) => awaited)) return undefined;
   if (!workers.some(({online}) => online)) return 'Waiting: no worker is online';
   const own = models.find(({name}) => name === model);
-  if (own?.available !== false || !own.problem) return undefined;
-  return `Waiting: ${workers.some(takesWork) ? own.problem : 'every worker is drained'}`;
+  return own?.available === false && own.problem ? `Waiting: ${own.problem}` : undefined;
 }

@@ -1273,15 +1273,13 @@
   }
 
   // src/waiting.ts
-  var takesWork = ({ online, draining }) => online && !draining;
   function waitingText({ state: state2, model }, { workers, models, status }) {
     if (state2 !== "waiting" && state2 !== "running") return void 0;
     if (status.accelerators?.some((one) => one.model === model && one.state === "serving")) return void 0;
     if (workers.some(({ awaited }) => awaited)) return void 0;
     if (!workers.some(({ online }) => online)) return "Waiting: no worker is online";
     const own = models.find(({ name }) => name === model);
-    if (own?.available !== false || !own.problem) return void 0;
-    return `Waiting: ${workers.some(takesWork) ? own.problem : "every worker is drained"}`;
+    return own?.available === false && own.problem ? `Waiting: ${own.problem}` : void 0;
   }
 
   // src/jobs.tsx
@@ -1963,6 +1961,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
 
   // src/panel.tsx
   var GATEWAY_PORT = 32168;
+  var BUTTONS = { fast: "Fast", undo: "Resume" };
   var closePanelOf = (element) => element?.closest("dialog")?.close();
   function Panel({ title, onClose, children }) {
     const dialog = _2(null);
@@ -1994,6 +1993,13 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     for (const [key, value] of new FormData(form)) fields.append(key, typeof value === "string" ? value.trim() : value);
     return fields;
   }
+  function withLabels(message, form) {
+    return message.replace(/`[^`]*`|(?<![\w-])--([a-z-]+)/g, (whole, option) => {
+      const field = option ? form.querySelector(`[name="${option}"]`) : null;
+      const label = field?.closest("label")?.firstChild?.textContent?.replace(/[(;,].*/, "").trim() ?? BUTTONS[option ?? ""];
+      return label ? `“${label}”` : whole;
+    });
+  }
   function ActionForm({ submit, command, run, children }) {
     const [refusal, setRefusal] = s2();
     const [phase, setPhase] = s2("editing");
@@ -2010,14 +2016,16 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       if (phase === "done") return closePanelOf(button.current);
       if (phase === "running" || refusal) return;
       const dialog = button.current?.closest("dialog");
+      const own = event.target;
       setPhase("running");
       try {
-        setMessage(await run(fieldsOf(event.target)));
+        setMessage(withLabels(await run(fieldsOf(own)), own));
         setPhase("done");
         button.current?.focus();
       } catch (error) {
-        if (!dialog?.open || !dialog.isConnected) return reportLate(error.message);
-        setMessage(error.message);
+        const failure = withLabels(error.message, own);
+        if (!dialog?.open || !dialog.isConnected) return reportLate(failure);
+        setMessage(failure);
         setPhase("editing");
       }
     };
@@ -2046,7 +2054,10 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       return [ending ? `${name}.${ending}` : file.name, file];
     }));
     if (files.size < chosen.length) throw new Error("Choose at most one .txt file and one .yaml file.");
-    return actions2.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get("mode") === "fast", String(fields.get("preprocess"))), name);
+    const output = await actions2.showAfter(() => deploy(`${name}.onnx`, typed, files, fields.get("mode") === "fast", String(fields.get("preprocess"))), name);
+    const lines = output.trim().split("\n");
+    const result = lines.findLast((line) => line.includes(" is ready: "));
+    return [result, ...lines.filter((line) => line !== result)].filter(Boolean).join("\n");
   }
   var PREPROCESSING = [
     ["imagenet", "torchvision’s classifiers"],
@@ -2476,8 +2487,12 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         return { title: `Remove ${titleOf(form.camera)}`, body: /* @__PURE__ */ a3(RemoveCamera, { camera: form.camera, actions: actions2 }) };
       default: {
         const { kind, worker } = form;
-        const isLast = !state2.cluster?.workers.some((other) => other.id !== worker && takesWork(other));
-        const [verb, options, text] = kind === "drain" ? ["Drain", [], isLast ? /* @__PURE__ */ a3("span", { class: "warning", children: "No other worker can take its partitions. Images will wait until you resume it or start another." }) : "Its partitions move to the other workers, so that you can stop it without interrupting a job."] : ["Resume", ["--undo"], "The worker may hold partitions again."];
+        const workers = state2.cluster?.workers ?? [];
+        const isNeeded = workers.every(({ id, online, draining, assigned }) => id === worker ? !draining && assigned.length > 0 : !online || draining);
+        if (kind === "drain" && isNeeded) {
+          return { title: `Drain ${worker}`, body: /* @__PURE__ */ a3("p", { class: "warning", children: "No other worker can take its partitions. Start or resume another worker first." }) };
+        }
+        const [verb, options, text] = kind === "drain" ? ["Drain", [], "Its partitions move to the other workers, so that you can stop it without interrupting a job."] : ["Resume", ["--undo"], "The worker may hold partitions again."];
         const run = () => perform(kind, { name: worker });
         return { title: `${verb} ${worker}`, body: /* @__PURE__ */ a3(ActionForm, { submit: verb, command: ["drain", ...options, worker], run, children: /* @__PURE__ */ a3("p", { children: text }) }) };
       }
@@ -3302,7 +3317,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   }
   function pageAfter(error) {
     if (error.cause === void 0) return void 0;
-    if (error.cause === "not_found") return { visits: [], more: false, note: sentence(error.message) };
+    if (error.cause === "not found") return { visits: [], more: false, note: sentence(error.message) };
     return { visits: [], more: false, problem: `The hub cannot list visits: ${error.message}.` };
   }
   async function lookAtVisits() {

@@ -13,6 +13,7 @@ describe('A cluster with logins', () => {
   const worker = cluster.workers.at(-1);
   const drainAndResume = async page => {
     await submit(await openPanel(page, `Drain ${worker}`), 'Drain', `${worker} holds nothing`);
+    await page.locator('.lane.drained').waitFor();
     await submit(await openPanel(page, `Resume ${worker}`), 'Resume', `${worker} may hold partitions again`);
   };
   const sessionsOf = async login => (await cluster.json('login', 'list')).find(({name}) => name === login).sessions;

@@ -48,9 +48,9 @@ describe('The dashboard', () => {
   test('deploys a model, whose export names no deleted file', async () => {
     await page.getByText('Click Deploy model').waitFor();
     const panel = await openPanel(page, 'Deploy model');
-    await panel.getByLabel('Files').setInputFiles(model('shapes.onnx'));
+    await panel.getByLabel('Files').setInputFiles(['shapes.onnx', 'shapes.yaml', 'shapes.labels.txt'].map(model));
     await panel.getByLabel('Results').selectOption('exact');
-    await submit(panel, 'Deploy', 'shapes is ready');
+    await submit(panel, 'Deploy', /^shapes is ready/);
     assert.match((await cluster.hyps('export')).stdout, /file: "?shapes\.onnx/);
   });
 
@@ -136,7 +136,17 @@ describe('The dashboard', () => {
     await panel.getByLabel('Display name').fill(' Main road ');
     await panel.getByText('hyps camera set road --display-name \'Main road\'', {exact: true}).waitFor();
     await watcher.close();
+  });
+
+  test('names its own fields in an error', async () => {
+    const panel = await openPanel(page, 'Settings of road');
+    await panel.getByLabel('Report only').fill('cow');
+    await button(panel, 'Save').click();
+    await panel.getByRole('alert').getByText('“Report only”: the model has no label').waitFor();
+    await page.keyboard.press('Escape');
     await cluster.hyps('camera', 'remove', 'road');
+    await page.getByText('There are no cameras yet').waitFor();
+    await showView(page, 'visits');
   });
 
   test('does not say "none" while the hub is frozen', async () => {
@@ -153,12 +163,10 @@ describe('The dashboard', () => {
     await page.locator('.incidents li', {hasText: /frozen.*1 job had to wait/}).getByRole('link').waitFor();
   });
 
-  test('warns before the last worker is drained, and says why a photo waits', async () => {
+  test('does not drain the last worker, and says why a photo waits', async () => {
     const panel = await openPanel(page, 'Drain w1');
     await panel.getByText('No other worker can take its partitions').waitFor();
-    await submit(panel, 'Drain', 'holds nothing');
-    await page.locator('.lane.drained').waitFor();
-    await submit(await openPanel(page, 'Resume w1'), 'Resume', 'may hold partitions');
+    await page.keyboard.press('Escape');
 
     await cluster.hyps('chaos', 'kill', 'w1', '--no-jobs', '--watch', '0');
     await choosePhoto(STAR);
