@@ -1,6 +1,7 @@
 // Charts how many objects have crossed each line.
 import {useMemo} from 'preact/hooks';
 
+import {cameraName} from './sources';
 import {axisLimit} from './throughput';
 import type {State} from './state';
 import {csvOf, rowsOf, spanOf, timesOf, widerPeriodOf, type Row} from './tally';
@@ -59,7 +60,7 @@ function chartsOf(state: State) {
   const rows = rowsOf(counts ?? [], span, filter);
   if (!counts || (state.isSilent && rows.length === 0)) return <Unknown what="counts" state={state} />;
   if (rows.length === 0) return <p class="dim">No object has crossed a line in this period.</p>;
-  const titleOf = ({camera, line}: Row) => `${line} at ${state.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
+  const titleOf = ({camera, line}: Row) => `${line} at ${cameraName(state, camera)}, per ${span.by}`;
   const named = rows.map(row => ({...row, direction: directionName(state.reports.get(row.camera)?.camera, row.line, row.direction)}));
   const period = widerPeriodOf(span)?.map(unixMs => localInput(unixMs).replace('T', ' '));
   const labels = [...new Set(rows.map(({label}) => label))].sort();

@@ -45,8 +45,7 @@ function loadOf(worker: Worker, {previous, at}: State): string {
   return loadText(Math.min(1, (worker.compute_ms - old.compute_ms) / Math.max(1, at - previous.at)));
 }
 
-const checksOf = ({reputation: {checks, checked_unix_ms}}: Worker) =>
-  checked_unix_ms !== undefined && `${plural(checks, 'background check')} passed, the latest at ${moment(checked_unix_ms)}`;
+const checksOf = ({reputation: {checked_unix_ms}}: Worker) => checked_unix_ms !== undefined && `passed a background check at ${moment(checked_unix_ms)}`;
 
 function factsOf(worker: Worker, state: State, {copies, workers}: Cluster, model?: string): (string | false)[] {
   const own = copies.filter(copy => copy.worker === worker.id);

@@ -2,8 +2,9 @@
 import {useState} from 'preact/hooks';
 
 import type {Incident} from './api';
+import {cameraName} from './sources';
 import type {Cluster, State} from './state';
-import {list, moment, titleOf, withoutFingerprint} from './words';
+import {list, moment, withoutFingerprint} from './words';
 
 const FIRST_SHOWN = 4;
 const HOUR_MS = 3_600_000;
@@ -28,8 +29,7 @@ export function linesOf(incidents: Incident[]): Incident[] {
 }
 
 // The hub knows a camera only by the name in its topics.
-const withTitles = (text: string, {reports}: State) =>
-  text.replace(/^the camera ([\w.-]+)/, (whole, name: string) => (reports.has(name) ? `the camera ${titleOf(reports.get(name)!.camera)}` : whole));
+const withTitles = (text: string, state: State) => text.replace(/(?<=the camera )[\w.-]+/g, name => cameraName(state, name));
 
 // The short list reaches back to the last few failures, and to every one that the chart marks.
 export function Incidents({state, cluster: {status}}: {state: State; cluster: Cluster}) {

@@ -5,6 +5,7 @@ import type {Answer, Camera, Job, Point, Result, WholeJob} from './api';
 import type {Actions, Cluster, State} from './state';
 import {Overlay} from './overlay';
 import {cropNotices, objectText, resultText} from './results';
+import {cameraName} from './sources';
 import {waitingText} from './waiting';
 import {duration, plural, time} from './words';
 
@@ -42,7 +43,7 @@ export function Jobs({state, actions, cluster}: {state: State; actions: Actions;
       {shown.current.map(job => (
         <li key={job.job} class={job.state}>
           <button onClick={() => actions.go({job: job.job})} title={`Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`}>
-            {job.name || job.source || job.job}
+            {job.name || cameraName(state, job.source ?? '') || job.job}
           </button>
           <progress value={job.stored} max={Math.max(1, job.partitions)}
                     aria-label={`${job.stored} of ${plural(job.partitions, 'partition')} stored`} />

@@ -1,5 +1,5 @@
 // Asks the hub for the workers, models, jobs, incidents and throughput.
-import type {Incident, Job, Minute, Overview, Partition} from './api';
+import type {Incident, Job, Minute, Overview, Partition, Status} from './api';
 import {movesBetween} from './moves';
 import {go} from './navigation';
 import {hub, pollNow} from './polling';
@@ -44,7 +44,8 @@ export async function lookAtCluster() {
   const now = performance.now();
   const moves = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({at}) => now - at < MOVES_MS)];
   if (!state.place.view) go({view: status.cameras ? 'cameras' : 'cluster'}, 'correction');
-  if (state.isSilent) pollNow(lookAtHour);
+  const endedOf = (one?: Status) => one && one.jobs_done + one.jobs_failed;
+  if (state.place.view === 'cluster' && (state.isSilent || endedOf(status) !== endedOf(state.cluster?.status))) pollNow(lookAtHour);
   const previous = state.cluster && {workers: state.cluster.workers, copies: state.cluster.copies, at: state.at};
   change({cluster, previous, at: now, gone: new Set(), problem: '', isSilent: false, isHubDown: false});
   change({incidents, moves, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second});

@@ -66,3 +66,5 @@ export function sourcesOf(plain: Source[], reports: Report[], now: number): Sour
   const others = plain.filter(({key}) => !managed.some(source => source.key === key));
   return [managed, others].flatMap(sources => sources.sort((a, b) => a.name.localeCompare(b.name)));
 }
+
+export const cameraName = ({reports}: {reports: Map<string, Report>}, name: string) => reports.get(name)?.camera.display_name || name;

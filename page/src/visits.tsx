@@ -6,6 +6,7 @@ import {Framed} from './jobs';
 import type {Actions, State} from './state';
 import {Panel} from './panel';
 import {thenText} from './results';
+import {cameraName} from './sources';
 import {Unknown} from './unknown';
 import {byDay, coverOf, pathOf, startOfDay, type VisitFilter} from './visit';
 import {dateAndTime, directionName, duration, eventText, localInput, recheckText, time} from './words';
@@ -15,7 +16,6 @@ interface Props {
   actions: Actions;
 }
 
-const cameraName = (state: State, name: string) => state.reports.get(name)?.camera.display_name || name;
 const latestReading = ({events}: Visit) => thenText(events.filter(({then}) => then).at(-1) ?? {});
 
 function Picture({event, state, path}: {event: CameraEvent; state: State; path?: Point[]}) {

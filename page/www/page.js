@@ -815,6 +815,7 @@
     const others = plain.filter(({ key }) => !managed.some((source) => source.key === key));
     return [managed, others].flatMap((sources) => sources.sort((a4, b) => a4.name.localeCompare(b.name)));
   }
+  var cameraName = ({ reports }, name) => reports.get(name)?.camera.display_name || name;
 
   // src/poll_cluster.ts
   var MOVES_MS = 6e4;
@@ -847,7 +848,8 @@
     const now = performance.now();
     const moves = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({ at }) => now - at < MOVES_MS)];
     if (!state.place.view) go({ view: status.cameras ? "cameras" : "cluster" }, "correction");
-    if (state.isSilent) pollNow(lookAtHour);
+    const endedOf = (one) => one && one.jobs_done + one.jobs_failed;
+    if (state.place.view === "cluster" && (state.isSilent || endedOf(status) !== endedOf(state.cluster?.status))) pollNow(lookAtHour);
     const previous = state.cluster && { workers: state.cluster.workers, copies: state.cluster.copies, at: state.at };
     change({ cluster, previous, at: now, gone: /* @__PURE__ */ new Set(), problem: "", isSilent: false, isHubDown: false });
     change({ incidents, moves, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second });
@@ -1303,7 +1305,7 @@
     shown.current = isHeld ? shown.current.map((old) => latest.find(({ job }) => job === old.job) ?? old) : latest;
     if (shown.current.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: cluster.status.jobs_done + cluster.status.jobs_failed > 0 ? "The hub keeps no job at present." : "No image has arrived yet." });
     return /* @__PURE__ */ a3("ul", { class: "jobs", ref: list2, children: shown.current.map((job) => /* @__PURE__ */ a3("li", { class: job.state, children: [
-      /* @__PURE__ */ a3("button", { onClick: () => actions2.go({ job: job.job }), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
+      /* @__PURE__ */ a3("button", { onClick: () => actions2.go({ job: job.job }), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || cameraName(state2, job.source ?? "") || job.job }),
       /* @__PURE__ */ a3(
         "progress",
         {
@@ -1725,7 +1727,7 @@
     }
     return lines;
   }
-  var withTitles = (text, { reports }) => text.replace(/^the camera ([\w.-]+)/, (whole, name) => reports.has(name) ? `the camera ${titleOf(reports.get(name).camera)}` : whole);
+  var withTitles = (text, state2) => text.replace(/(?<=the camera )[\w.-]+/g, (name) => cameraName(state2, name));
   function Incidents({ state: state2, cluster: { status } }) {
     const { incidents, isSilent, place } = state2;
     const [showsAll, setShowsAll] = s2(false);
@@ -1945,7 +1947,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     const rows = rowsOf(counts ?? [], span, filter);
     if (!counts || state2.isSilent && rows.length === 0) return /* @__PURE__ */ a3(Unknown, { what: "counts", state: state2 });
     if (rows.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: "No object has crossed a line in this period." });
-    const titleOf2 = ({ camera, line }) => `${line} at ${state2.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
+    const titleOf2 = ({ camera, line }) => `${line} at ${cameraName(state2, camera)}, per ${span.by}`;
     const named = rows.map((row) => ({ ...row, direction: directionName(state2.reports.get(row.camera)?.camera, row.line, row.direction) }));
     const period = widerPeriodOf(span)?.map((unixMs) => localInput(unixMs).replace("T", " "));
     const labels = [...new Set(rows.map(({ label }) => label))].sort();
@@ -2535,7 +2537,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     if (!previous || !old?.online || worker.compute_ms < old.compute_ms) return "load not known";
     return loadText(Math.min(1, (worker.compute_ms - old.compute_ms) / Math.max(1, at - previous.at)));
   }
-  var checksOf = ({ reputation: { checks, checked_unix_ms } }) => checked_unix_ms !== void 0 && `${plural(checks, "background check")} passed, the latest at ${moment(checked_unix_ms)}`;
+  var checksOf = ({ reputation: { checked_unix_ms } }) => checked_unix_ms !== void 0 && `passed a background check at ${moment(checked_unix_ms)}`;
   function factsOf(worker, state2, { copies, workers }, model) {
     const own = copies.filter((copy) => copy.worker === worker.id);
     const weights = own.reduce((sum, { plan, partition }) => sum + (state2.plans.get(plan)?.find(({ name }) => name === partition)?.weight_bytes ?? 0), 0);
@@ -2910,7 +2912,6 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
   ] });
 
   // src/visits.tsx
-  var cameraName = (state2, name) => state2.reports.get(name)?.camera.display_name || name;
   var latestReading = ({ events }) => thenText(events.filter(({ then }) => then).at(-1) ?? {});
   function Picture({ event, state: state2, path }) {
     const { track, label, score, box, picture, then } = event;
