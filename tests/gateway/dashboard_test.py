@@ -73,7 +73,7 @@ class Dashboard(unittest.TestCase):
         self.expect(200, "new is ready",
                     self.deploy({"new.onnx": (site.home / "det.onnx").read_bytes()}, fast=True))
         other = {"new.onnx": (ROOT / "models/traffic.onnx").read_bytes()}
-        self.expect(400, "--name", self.deploy(other))
+        self.expect(400, "To replace it, enter that name", self.deploy(other))
         self.expect(200, "new is ready", self.deploy(other, name="new"))
         self.assertNotIn("fast", site.hyps("export"))
 

@@ -28,9 +28,8 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxJsonBytes = 16U << 20U;
 
-Status write_network(const fs::path& folder, const cnn::Shape& input,
+Status write_network(const fs::path& folder, const std::string& config, const cnn::Shape& input,
                      const std::vector<std::string>& classes, const fs::path& file) {
-  HYPS_TRY(const std::string config, read_config(folder));
   HYPS_TRY(const std::vector<Blob> weights, map_weights(folder));
   HYPS_TRY(const cnn::Tensor texts,
            classes.empty() ? cnn::Tensor() : embed_classes(folder, classes));
@@ -159,8 +158,8 @@ Result<fs::path> convert(const ModelSource& source, const cnn::Shape& input,
   HYPS_TRY(auto files, weight_files_in(folder));
   if (!classes.empty()) files.insert(kTokenizerFile);
   std::error_code error;
-  std::string stamp =
-      fmt::format("{}{}{}{}", HYPS_VERSION, cnn::to_string(input), config, fmt::join(classes, ","));
+  std::string stamp = fmt::format("{}{}{}{}", HYPS_VERSION, cnn::to_string(input),
+                                  digest_of(config).hex(), fmt::join(classes, ","));
   for (const std::string& file : files) {
     stamp += fmt::format("{} {} {}", file, fs::file_size(folder / file, error),
                          fs::last_write_time(folder / file, error).time_since_epoch().count());
@@ -185,7 +184,7 @@ Result<fs::path> convert(const ModelSource& source, const cnn::Shape& input,
   remove_conversions_of_deleted_folders(place.parent_path());
   const fs::path partial = place / "partial";
   fs::create_directories(partial, error);
-  const Status written = write_network(folder, input, classes, partial / "model.onnx");
+  const Status written = write_network(folder, config, input, classes, partial / "model.onnx");
   if (written) fs::rename(partial, file.parent_path(), error);
   if (written && !error && hold(file)) return file;
   const Error failure = written ? Error{ErrorKind::io, error.message()} : written.error();
