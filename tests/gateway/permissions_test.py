@@ -26,9 +26,9 @@ SESSIONS = ["guest-session", "operator-session"]
 
 # They use only the files and processes of the machine on which they run.
 LOCAL = ["up", "init", "join", "leave", "models", "inspect", "partition", "run", "verify", "bench",
-         "make-model", "completion", "manual", "help", "certs init", "certs issue", "certs revoke",
-         "certs upgrade", "certs topics", "access add", "access revoke", "access list",
-         "chaos heal", "chaos corrupt", "token create", "token list", "token revoke",
+         "search", "make-model", "completion", "manual", "help", "certs init", "certs issue",
+         "certs revoke", "certs upgrade", "certs topics", "access add", "access revoke",
+         "access list", "chaos heal", "chaos corrupt", "token create", "token list", "token revoke",
          "token serve", "token fetch"]
 # Each command's arguments, and a command with which the operator prepares it. ME is the role.
 COMMANDS = {

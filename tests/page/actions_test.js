@@ -45,7 +45,7 @@ describe('A cluster with logins and roles', () => {
     await panel.getByLabel('Name').fill('street');
     await panel.getByLabel('Preprocessing').selectOption('clip');
     await button(panel, 'Deploy').click();
-    await panel.getByRole('alert').getByText('would override --preprocess clip').waitFor();
+    await panel.getByRole('alert').getByText('would override “Preprocessing” clip').waitFor();
     await panel.getByLabel('Preprocessing').selectOption('');
     await submit(panel, 'Deploy', 'street is ready');
     assert.match((await cluster.hyps('export')).stdout, /fast: true/);

@@ -14,7 +14,7 @@ describe('Recoveries', () => {
   let page;
   before(async () => {
     await cluster.up(5, {HYPS_SHOW_PICTURES: 'true', ...WAITS_FOR_FROZEN_WORKERS});
-    await cluster.hyps('deploy', join(root, 'models/shapes.onnx'));
+    await cluster.hyps('deploy', join(root, 'models/shapes.onnx'), '--objective', 'latency');  // A stream's plan has copies, so nothing would move.
     page = await open(cluster.gatewayUrl);
     await page.getByText('Nothing has failed').waitFor();
   });
