@@ -63,7 +63,8 @@ TEST_F(BadInputs, PicturesThatCannotBeReadFailAndSayWhy) {
   for (const auto& [job, payload] : bad) {
     const json answer = answer_to("shapes", job, payload);
     EXPECT_EQ(answer.value("state", ""), "failed") << job << ": " << answer;
-    EXPECT_THAT(answer.value("error", ""), testing::HasSubstr("ingest")) << job;
+    EXPECT_EQ(answer.value("culprit", ""), "input") << job;
+    EXPECT_THAT(answer.value("error", ""), testing::ContainsRegex("image|JPEG|PNG|npy")) << job;
   }
   EXPECT_THAT(answer_to("shapes", "huge-again", png_header(30'000, 30'000)).value("error", ""),
               testing::HasSubstr("30000"));
