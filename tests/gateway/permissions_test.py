@@ -82,7 +82,7 @@ ACTIONS = {
     "edit-camera": {"name": "new", "line": ["a=0,0,1,1"]},
     "channels": {}, "forget-visits": {"name": "new", "visit": ""},
     "remove-camera": {"name": "new"}, "drain": {"name": "w2"}, "undrain": {"name": "w2"},
-    "rollback": {"name": "missing"}, "log-in": {}, "log-out": {},
+    "rollback": {"name": "twice"}, "log-in": {}, "log-out": {},
 }
 
 
@@ -204,6 +204,8 @@ class Permissions(unittest.TestCase):
         self.assertEqual(cases_in("action", "services/gateway/http/actions.cpp"), set(ACTIONS))
         job = self.site.json("infer", "in.jpg", "--model", "det", "--keep-outputs")[0]["job"]
         ACTIONS["channels"]["name"] = f"{job}/output0"
+        for keep in "all", "newest":
+            self.site.hyps("deploy", "det.onnx", "--name", "twice", "--keep", keep)
         model = (self.site.home / "det.onnx").read_bytes()
         upload = json.dumps({"model": "new.onnx", "files": {"new.onnx": len(model)}})
         for action, fields in ACTIONS.items():
