@@ -106,8 +106,8 @@ class Kinds(Base):
         self.model([SCORES])
         listed = re.findall(r"^  (\S+)  ", self.hyps.call("inspect", "m.onnx")[0], re.M)
         self.assertEqual(listed, list(KINDS))
-        forms = (Path(__file__).resolve().parents[2] / "page/src/forms.tsx").read_text("utf-8")
-        offered = forms.partition("const PREPROCESSING")[2].partition(";")[0]
+        forms = Path(__file__).resolve().parents[2] / "page/src/model_forms.tsx"
+        offered = forms.read_text("utf-8").partition("const PREPROCESSING")[2].partition(";")[0]
         self.assertEqual(re.findall(r"\['([^']+)'", offered), listed)
         self.refuses("nor one of imagenet", "inspect", "m.onnx", "--preprocess", "imgnet", code=3)
 
