@@ -161,6 +161,14 @@ Add \`-- --ask-become-pass\` and pipe the password in. Nothing was changed." 1
 and your user must be allowed to use sudo. Nothing was changed." 1
 }
 
+# Succeeds if machines need a reboot, and the user allows it.
+may_reboot() {
+  [ -t 0 ] && [ -s "$work/reboots" ] || return 1
+  printf 'Memory limits need one reboot of %s. Reboot during the installation? [Y/n] ' "$(cat "$work/reboots")" >&2
+  read -r answer || return 1
+  case $answer in '' | [Yy]*) ;; *) return 1 ;; esac
+}
+
 cannot_build="building needs Linux, and this PC runs $system. Run this command on a Linux PC or in a
 virtual machine, or pass --image or --package=FILE with a file that deploy/package.sh made there."
 require_builder() {
@@ -278,9 +286,10 @@ if [ "$system" = Darwin ]; then locale=en_US.UTF-8; else locale=C.UTF-8; fi
 find_ansible
 [ "$password_source" = ansible ] || unlock_sudo "$@"
 
-# The build runs between two playbooks, where it can show its progress.
-if [ "$action" = up ] && [ -z "${source:-}" ]; then
+# The question and the build come between two playbooks, where they have the terminal.
+if [ "$action" = up ] && { [ -z "${source:-}" ] || [ -t 0 ]; }; then
   play check "$@" || exit 1
+  if may_reboot; then set -- "$@" --extra-vars hyps_reboot=true; fi
   while read -r architecture release file <&3 || [ -n "$file" ]; do
     build "$architecture" "$release" "$file" 3<&-
   done 3<"$work/builds"

@@ -35,11 +35,16 @@
       ansible.builtin.set_fact:
         machine: "{{ plan.machines[inventory_hostname] }}"
 
-    - name: Tell cluster.sh what to build
+    - name: Tell cluster.sh what to build and to reboot
       ansible.builtin.copy:
-        dest: "{{ hyps_output }}/builds"
-        content: "{{ plan.builds | join('\n') }}"
+        dest: "{{ hyps_output }}/{{ item.file }}"
+        content: "{{ item.text }}"
         mode: "600"
+      loop:
+        - {file: builds, text: "{{ plan.builds | join('\n') }}"}
+        - {file: reboots, text: "{{ plan.reboots | join(', ') }}"}
+      loop_control:
+        label: "{{ item.file }}"
       delegate_to: localhost
       run_once: true
       changed_when: false

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
@@ -286,10 +287,13 @@ class Cluster(unittest.TestCase):
         self.assert_up_changes_nothing(["pi1"])
         self.assertRegex((first.root / "boot/firmware/cmdline.txt").read_text(),
                          r"\Aconsole.* rootwait cgroup_enable=memory cgroup_memory=1\n\Z")
-        first.cut_power()
-        first.boot()
+        with ThreadPoolExecutor() as pool:
+            rebooted = pool.submit(first.follow_reboot)
+            done = run_in_terminal([ROOT / "deploy/cluster.sh", "up", "pi1"], "")
+            self.assertEqual(done.returncode, 0, done.stdout)
+            rebooted.result()
+        self.assertNotIn("needs a reboot", done.stdout)
         self.assertIn("star", first.ssh(INFER))
-        self.assertNotIn("reboot", cluster_sh("up", "pi1"))
         limits = first.ssh("docker inspect -f '{{.HostConfig.Memory}}' $(docker ps -q)").split()
         self.assertTrue(all(map(int, limits)) and sum(map(int, limits)) < MEMORY_KB * 1024)
         first.ssh("docker exec hyps-broker test -w /var/lib/hyps/broker")

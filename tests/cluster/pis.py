@@ -123,6 +123,12 @@ class Pi:
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self._wait_for("test /proc/meminfo -ef /etc/meminfo")
 
+    def follow_reboot(self):
+        """systemd-nspawn only exits when its machine reboots, so this starts it again."""
+        self._process.wait(timeout=600)
+        self.cut_power()
+        self.boot()
+
     def cut_power(self):
         """Kills every process. Unlike a real power cut, it keeps writes that were not synced."""
         if self._process and self._process.poll() is None:

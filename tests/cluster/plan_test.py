@@ -26,7 +26,7 @@ def fresh(number):
             "system": "debian", "release": "13", "memory_mb": 904, "free_mb": 20_000,
             "has_docker": False, "authority": "", "runs_package": False, "compose": "",
             "installed": [], "ports": [22], "record": {}, "subnets": ["192.0.2.0/24"],
-            "keepalived_addresses": [], "has_memory_cgroup": True}
+            "keepalived_addresses": [], "has_memory_cgroup": True, "has_kernel_options": True}
 
 
 def render(template, **variables):
@@ -161,6 +161,12 @@ class Plan(unittest.TestCase):
         self.assertEqual(self.plan(package=True)["builds"], ["arm64 12 hyps_1+deb12_arm64.deb",
                                                              "arm64 13 hyps_1+deb13_arm64.deb"])
         self.assertEqual(self.plan(source="registry/hyps")["builds"], [])
+
+    def test_only_a_reboot_that_enables_memory_limits_is_planned(self):
+        self.probes["pi2"]["has_memory_cgroup"] = False
+        self.probes["pi3"] |= {"has_memory_cgroup": False, "has_kernel_options": False}
+        self.assertEqual(self.plan()["reboots"], ["pi2"])
+        self.assertEqual(self.plan(package=True)["reboots"], [])
 
     def test_options_are_remembered(self):
         first = self.up(control_nodes="3", secure=True, open=["pi6"], source="registry/hyps",
@@ -345,7 +351,7 @@ class Compose(unittest.TestCase):
 
 
 PASSWORD = " it's \\n $secret "
-# It logs each call. The machines need the password $NEEDED, and the builds $BUILDS.
+# It logs each call. The machines need the password $NEEDED, the builds $BUILDS and the $REBOOTS.
 ANSIBLE = f"""#!{sys.executable} -IS
 import json, os, sys
 words, variables = sys.argv[1:], os.environ
@@ -360,6 +366,7 @@ print(json.dumps(dict(name=playbook, words=words, options=options, password=give
 name, text = dict(sudo=("locked", "" if variables["NEEDED"] in ("", given) else "pi1"),
                   check=("builds", variables["BUILDS"])).get(playbook, ("report", "mosquitto_pub"))
 print(text, end="", file=open(options["hyps_output"] + "/" + name, "w"))
+print(variables.get("REBOOTS", ""), end="", file=open(options["hyps_output"] + "/reboots", "w"))
 """
 BUILDER = """#!/bin/sh
 [ "$1" != --check ] || exit "${UNFIT:-0}"
@@ -455,6 +462,14 @@ class Script(unittest.TestCase):
             self.assertNotRegex(str(self.calls[-1]["words"]), "secret|-K|--ask")
             self.assertEqual(str(self.calls[-1]["environment"]).count("secret"), 1)  # NEEDED
         self.assertNotIn("Password", self.run_script("up", "pi1", typed=PASSWORD))
+
+    def test_machines_reboot_only_if_the_user_allows_it(self):
+        for words in ["up", "pi1"], ["up", "--image", "hyps", "pi1"]:
+            for typed, reboots in ("", True), ("yes", True), ("n", False), (None, False):
+                said = self.run_script(*words, typed=typed, REBOOTS="pi1, pi2")
+                self.assertEqual("one reboot of pi1, pi2" in said, typed is not None)
+                self.assertEqual("hyps_reboot=true" in self.calls[-1]["words"], reboots)
+        self.assertNotIn("reboot", self.run_script("up", "pi1", typed="y"))
 
     def test_a_wrong_or_missing_password_stops_the_script(self):
         self.environment["NEEDED"] = PASSWORD

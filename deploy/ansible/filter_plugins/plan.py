@@ -304,6 +304,9 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
     return {
         "problems": [],
         "builds": [] if options["source"] else sorted({" ".join(b) for b in builds.values()}),
+        "reboots": [host for host in hosts if not options["package"]
+                    and probes[host]["has_kernel_options"]
+                    and not probes[host]["has_memory_cgroup"]],
         "machines": {host: machine | {
             "record": machine,
             "gateway": machine["name"] + "-gateway",

@@ -18,7 +18,19 @@
     regexp: '^(?!.*cgroup_enable=memory)(.*root=.*?)\s*$'
     line: '\1 cgroup_enable=memory cgroup_memory=1'
     backrefs: true
-  when: probe.has_kernel_options and not probe.has_memory_cgroup
+  when: inventory_hostname in plan.reboots
+
+# One machine at a time, so that a running cluster loses only one.
+- name: Reboot
+  ansible.builtin.reboot:
+    msg: hyps enables the memory cgroup
+  throttle: 1
+  register: rebooted
+  when: inventory_hostname in plan.reboots and hyps_reboot | default(false) | bool
+
+- name: Examine the rebooted machine
+  ansible.builtin.include_tasks: probe.yaml
+  when: rebooted.changed
 
 - name: Install the service that copies the host's files
   ansible.builtin.copy:
