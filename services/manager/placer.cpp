@@ -20,6 +20,15 @@ bool are_equivalent(Routing a, Routing b) {
   return a == b;
 }
 
+std::vector<Route> without_draining(std::vector<Route> routes,
+                                    const std::vector<protocol::WorkerState>& workers) {
+  for (const protocol::WorkerState& worker : workers) {
+    if (!worker.draining) continue;
+    std::erase_if(routes, [&](const Route& route) { return route.worker == worker.info.id; });
+  }
+  return routes;
+}
+
 }  // namespace
 
 void Placer::on_cluster_changed() {
@@ -123,7 +132,9 @@ Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
   complete_fused(plan, old, devices, new_epoch(), wanted);
   if (policy.is_pipeline && policy.has_copies)
     add_tiny_steps(plan, old, devices, others.with_copies, new_epoch(), wanted);
-  add_reserves(plan, old, devices, others.with_copies, new_epoch(), wanted);
+  // A model runs without its reserves, so they do not hold up a drain.
+  add_reserves(plan, without_draining(old, c_.hub.snapshot().workers), devices, others.with_copies,
+               new_epoch(), wanted);
   if (!wanted.problem.empty() && c_.hub.omits_unlike_workers(model.name))
     wanted.problem +=
         "; with --fast, only workers with equal processors and systems can vote together";

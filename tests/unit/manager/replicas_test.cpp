@@ -66,6 +66,17 @@ TEST_F(ManagerReplicas, OfAFastModelAreOnTheLargestGroupOfLikeWorkers) {
   EXPECT_THAT(world.model_named("m").problem, HasSubstr("only workers with equal processors"));
 }
 
+TEST_F(ManagerReplicas, LeaveADrainingWorkerOnlyIfAQuorumRemains) {
+  deploy(3, 200, 3, 2);
+  for (const char* id : {"w1", "w2"}) {
+    world.worker_named(id).draining = true;
+    world.settle(world.show());
+    for (const auto& [partition, of] : routes())
+      EXPECT_EQ(workers_of(of), (std::set<std::string>{"w2", "w3"})) << id << " " << partition;
+  }
+  EXPECT_THAT(world.model_named("m").problem, HasSubstr("has 1 of 3 replicas"));
+}
+
 TEST_F(ManagerReplicas, WhatIsMissingIsSaidAndAddedWhenAWorkerComes) {
   deploy(2, 200, 3, 2);
   EXPECT_THAT(world.model_named("m").problem, HasSubstr("2 of 3 replicas"));
