@@ -4,7 +4,7 @@ import {useState} from 'preact/hooks';
 import type {Camera} from './api';
 import {perform} from './gateway';
 import {Client, Deploy, Versions} from './model_forms';
-import type {Actions, Form, State} from './state';
+import type {Actions, Cluster, Form, State} from './state';
 import {ActionForm, LateFailure, Panel} from './panel';
 import {pictureKeyOf} from './sources';
 import {nameFor, titleOf} from './words';
@@ -133,6 +133,13 @@ function RemoveCamera({camera, actions}: {camera: Camera; actions: Actions}) {
   );
 }
 
+// A vote by majority continues without the replicas that break ties.
+function isIndispensable(name: string, {workers, copies}: Cluster): boolean {
+  if (workers.some(({id, draining}) => id === name && draining)) return false;  // Its panel shows the outcome.
+  const others = workers.filter(({id, online, draining}) => id !== name && online && !draining).length;
+  return copies.some(({worker, replica_mode, quorum, replicas}) => worker === name && others < (replica_mode === 'majority' ? quorum : replicas));
+}
+
 function contentOf(form: Form, state: State, actions: Actions) {
   switch (form.kind) {
     case 'add-camera':
@@ -175,9 +182,7 @@ function contentOf(form: Form, state: State, actions: Actions) {
       return {title: `Remove ${titleOf(form.camera)}`, body: <RemoveCamera camera={form.camera} actions={actions} />};
     default: {
       const {kind, worker} = form;
-      const workers = state.cluster?.workers ?? [];
-      const isNeeded = workers.every(({id, online, draining, assigned}) => (id === worker ? !draining && assigned.length > 0 : !online || draining));
-      if (kind === 'drain' && isNeeded) {
+      if (kind === 'drain' && state.cluster && isIndispensable(worker, state.cluster)) {
         return {title: `Drain ${worker}`, body: <p class="warning">No other worker can take its partitions. Start or resume another worker first.</p>};
       }
       const [verb, options, text] = kind === 'drain'

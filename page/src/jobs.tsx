@@ -9,7 +9,8 @@ import {cameraName} from './sources';
 import {waitingText} from './waiting';
 import {duration, plural, time} from './words';
 
-export const outcome = (job: Pick<Job, 'state' | 'error'> & Result) => (job.state === 'failed' ? job.error : resultText(job) ?? job.state);
+export const outcome = (job: Pick<Job, 'state' | 'error'> & Result) =>
+  (job.state === 'failed' ? job.error?.replace('--preprocess', '“Preprocessing”') : resultText(job) ?? job.state);
 
 export const CropNotices = ({answer}: {answer?: Answer | null}) => <>{cropNotices(answer ?? {}).map(notice => <p class="warning" key={notice}>{notice}</p>)}</>;
 

@@ -1285,7 +1285,7 @@
   }
 
   // src/jobs.tsx
-  var outcome = (job) => job.state === "failed" ? job.error : resultText(job) ?? job.state;
+  var outcome = (job) => job.state === "failed" ? job.error?.replace("--preprocess", "“Preprocessing”") : resultText(job) ?? job.state;
   var CropNotices = ({ answer }) => /* @__PURE__ */ a3($, { children: cropNotices(answer ?? {}).map((notice) => /* @__PURE__ */ a3("p", { class: "warning", children: notice }, notice)) });
   function Outcome({ job }) {
     const objects = job.answer?.detections ?? [];
@@ -2448,6 +2448,11 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
       ] })
     ] });
   }
+  function isIndispensable(name, { workers, copies }) {
+    if (workers.some(({ id, draining }) => id === name && draining)) return false;
+    const others = workers.filter(({ id, online, draining }) => id !== name && online && !draining).length;
+    return copies.some(({ worker, replica_mode, quorum, replicas }) => worker === name && others < (replica_mode === "majority" ? quorum : replicas));
+  }
   function contentOf(form, state2, actions2) {
     switch (form.kind) {
       case "add-camera":
@@ -2489,9 +2494,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
         return { title: `Remove ${titleOf(form.camera)}`, body: /* @__PURE__ */ a3(RemoveCamera, { camera: form.camera, actions: actions2 }) };
       default: {
         const { kind, worker } = form;
-        const workers = state2.cluster?.workers ?? [];
-        const isNeeded = workers.every(({ id, online, draining, assigned }) => id === worker ? !draining && assigned.length > 0 : !online || draining);
-        if (kind === "drain" && isNeeded) {
+        if (kind === "drain" && state2.cluster && isIndispensable(worker, state2.cluster)) {
           return { title: `Drain ${worker}`, body: /* @__PURE__ */ a3("p", { class: "warning", children: "No other worker can take its partitions. Start or resume another worker first." }) };
         }
         const [verb, options, text] = kind === "drain" ? ["Drain", [], "Its partitions move to the other workers, so that you can stop it without interrupting a job."] : ["Resume", ["--undo"], "The worker may hold partitions again."];

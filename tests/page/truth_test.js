@@ -1,6 +1,7 @@
 // The dashboard's address holds what it shows, and it tells "none" from "not known".
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
+import {copyFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 
@@ -184,5 +185,33 @@ describe('The dashboard', () => {
     await cluster.hyps('chaos', 'kill', 'broker', '--no-jobs', '--watch', '1');
     await page.getByText('The broker stopped').waitFor();
     assert.deepEqual(page.faults, []);
+  });
+});
+
+describe('The dashboard of three workers', () => {
+  const cluster = new Cluster();
+  let page;
+
+  before(async () => {
+    await cluster.up(3);
+    const bare = join(cluster.folder, 'bare.onnx');  // It lacks the file that states its preprocessing.
+    copyFileSync(model('shapes.onnx'), bare);
+    await cluster.hyps('deploy', bare, '--replicas', '2');
+    page = await open(cluster.gatewayUrl);
+  });
+  after(() => cluster.stop());
+
+  test('drains a worker only while a quorum remains', async () => {
+    await submit(await openPanel(page, 'Drain w1'), 'Drain', /holds nothing/);
+    await page.keyboard.press('Escape');
+    await button(page, 'Resume w1').waitFor();
+    const panel = await openPanel(page, 'Drain w2');
+    await panel.getByText('No other worker can take its partitions').waitFor();
+    await page.keyboard.press('Escape');
+  });
+
+  test('names its own field in the error of a job', async () => {
+    await page.locator('.photo input').setInputFiles(STAR);
+    await page.locator('.photo').getByText('with “Preprocessing”').waitFor();
   });
 });
