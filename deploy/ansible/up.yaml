@@ -49,7 +49,7 @@
       ansible.builtin.include_tasks: tasks/prepare_package.yaml
       when: machine.package
 
-- name: Dissolve open control nodes, so that they can join again with certificates
+- name: Dissolve any control nodes without certificates, so that they can join again
   hosts: hyps
   gather_facts: false
   become: true
@@ -59,7 +59,7 @@
       ansible.builtin.include_tasks: tasks/dissolve.yaml
       when: machine.has_open_secrets
 
-- name: Upgrade all machines together
+- name: Upgrade any outdated machines together
   hosts: hyps
   gather_facts: false
   become: true

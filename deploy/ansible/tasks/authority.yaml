@@ -1,5 +1,5 @@
 # Creates or updates the first machine's authority, and issues every machine's certificates.
-- name: Note that clients need new credentials
+- name: Note that the clients' credentials must be reported
   ansible.builtin.copy:
     dest: /opt/hyps/unreported
     content: "{{ 'open' if machine.was_open or (probe.runs_package and not probe.authority) else 'new' }}"
