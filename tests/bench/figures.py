@@ -448,11 +448,8 @@ def split():
     def rates(load):
         return [rate(f"DETR on {count} x 160 MB, {load}") for count in (2, 4, 6)]
 
-    def whole(cell):
-        return cell if cell == "–" else f"{float(cell):.0f} s"
-
-    return (table(["Model and workers", "Speedup", "Images/s", "Predicted", "Time to the plan"],
-                  ([name, cells[0], f"{rate(name):.2f}", cells[4], whole(cells[7])]
+    return (table(["Model and workers", "Speedup", "Images/s", "Predicted"],
+                  ([name, cells[0], f"{rate(name):.2f}", cells[4]]
                    for name, cells in found.items()))
             + sources("split")
             + as_link(bars("split", "DETR on emulated Pi 5s", "devices", "images/s", "1246",
