@@ -12,7 +12,7 @@ IN_FLIGHT = 20
 COMPUTE_BOUND = "inception_v3"
 
 
-class Stream(unittest.TestCase):
+class Base(unittest.TestCase):
     def deploy(self, workers, memory, *options, network="resnet18"):
         site = self.site = start(self.enterContext(Installation()), workers, memory,
                                  data_folder="store")
@@ -56,6 +56,8 @@ class Stream(unittest.TestCase):
                 workers[row["partition"]].add(row["worker"])
         return workers
 
+
+class Stream(Base):
     def test_it_is_replanned_and_survives_a_worker_and_the_hub(self):
         self.deploy(4, "64M", network=COMPUTE_BOUND)
         site = self.site
@@ -89,6 +91,8 @@ class Stream(unittest.TestCase):
         self.stream_until(lambda: len(voters()) == 5)
         self.receive(IN_FLIGHT)
 
+
+class Fast(Base):
     def test_fast_quantises_a_split_model(self):
         self.deploy(3, "30M", "--fast", network="resnet50")
         self.publish(1)

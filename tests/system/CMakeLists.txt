@@ -16,11 +16,13 @@ function(hyps_gateway_tests seconds)
 endfunction()
 
 # tests/run.sh runs these, and .ci/run all others.
-foreach(part publish stream corrupt)
-  hyps_system_test(recovery_${part} recovery 100 /usr/bin/python3 -B -m unittest ${part}_test)
+foreach(cases publish_test stream_test.Stream corrupt_test)
+  string(REGEX REPLACE "_.*" "" part ${cases})
+  hyps_system_test(recovery_${part} recovery 100 /usr/bin/python3 -B -m unittest ${cases})
   set_tests_properties(recovery_${part} PROPERTIES LABELS main)
 endforeach()
 
+hyps_system_test(recovery_fast recovery 100 /usr/bin/python3 -B -m unittest stream_test.Fast)
 hyps_system_test(released . 450 bash released.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 hyps_system_test(e2e e2e 400 bash run.sh)
 hyps_system_test(page page 250 bash run.sh)
