@@ -30,7 +30,7 @@
 
 - name: Examine the rebooted machine
   ansible.builtin.include_tasks: probe.yaml
-  when: rebooted.changed
+  when: rebooted is not skipped
 
 - name: Install the service that copies the host's files
   ansible.builtin.copy:
