@@ -17,6 +17,7 @@
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/replicas.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/stream_model.hpp"
 #include "common/plan/planning/wanted_replication.hpp"
 #include "common/plan/profile/node_times.hpp"
 #include "common/vision/image/placement.hpp"
@@ -136,6 +137,13 @@ std::vector<planning::Device> devices_of(const cnn::Graph& graph, const BuildOrd
   planning::take_map_parts(graph, devices);
   if (order.wanted_objective.empty() || order.wanted_objective == "latency")
     planning::take_corrections(graph, devices);
+  if (order.wanted_objective != "throughput") return devices;
+  for (planning::Device& device : devices) {
+    // The model's own upload has just kept that machine busy.
+    if (order.running.plan_json.empty() && device.machine == device.hub.machine)
+      device.slowdown = 1;
+  }
+  planning::model_for_stream(graph, devices);
   return devices;
 }
 

@@ -248,9 +248,11 @@ bool is_tiny_after(const Partition& step, const Partition& stage) {
   const auto is_small = [](const cnn::Value& map) {
     return std::cmp_less_equal(map.bytes(), bus::kSmallTensorBytes);
   };
+  // On another worker, `report` would wait for that one's long tasks, and hold a place meanwhile.
   return stage.kind == partition::Kind::vertical &&
-         step.cost.flops <= stage.cost.flops / kMinFlopsRatio &&
-         std::ranges::all_of(stage.outputs, is_small);
+         (step.kind == partition::Kind::report ||
+          (step.cost.flops <= stage.cost.flops / kMinFlopsRatio &&
+           std::ranges::all_of(stage.outputs, is_small)));
 }
 
 // Behind those that there are.

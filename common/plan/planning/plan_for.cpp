@@ -5,6 +5,7 @@
 #include "common/plan/planning/baselines/papers.hpp"
 #include "common/plan/planning/search/automatic.hpp"
 #include "common/plan/planning/search/share_out.hpp"
+#include "common/plan/planning/stream_model.hpp"
 
 namespace hyps::planning {
 
@@ -86,6 +87,7 @@ Result<Plan> plan_for(const cnn::Graph& graph, const std::string& model_name,
   HYPS_CHECK(check_devices(given));
   std::vector<Device> devices = given;
   take_map_parts(graph, devices);
+  if (objective == partition::Objective::throughput) model_for_stream(graph, devices);
   const bool keeps_layers_whole =
       strategy == Strategy::automatic && graph.precision == cnn::Precision::fp16;
   if (strategy == Strategy::automatic) strategy = strategy_for(objective, wishes);

@@ -6,6 +6,7 @@
 #include "common/model/cnn/sharing.hpp"
 #include "common/plan/partition/overlaps.hpp"
 #include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/stream_model.hpp"
 #include "tests/sim/cluster/describe.hpp"
 
 namespace hyps::sim {
@@ -43,6 +44,24 @@ double flops_of(const partition::Partition& task, const worker::Compute::Item& i
   const std::size_t image_bytes = decodes && image != item.inputs.end() ? image->data.size() : 0;
   return static_cast<double>(task.cost.flops) +
          kFlopsPerImageByte * static_cast<double>(image_bytes);
+}
+
+// What a pipeline's stage takes beyond its counted work, because Winograd favours other stages.
+double shifted_flops(const Site& site, const partition::Partition& stage) {
+  static std::map<const cnn::Graph*, std::vector<double>> known;
+  for (const auto& [id, plan] : site.plans) {
+    if (plan.objective != partition::Objective::throughput || plan.find(stage.name) != &stage ||
+        stage.kind != partition::Kind::vertical)
+      continue;
+    const cnn::Graph& graph = *site.graphs.at(ModelName(plan.model));
+    std::vector<double>& work = known[&graph];
+    if (work.empty()) work = planning::work_before_nodes(graph);
+    return work[static_cast<std::size_t>(stage.nodes.end)] -
+           work[static_cast<std::size_t>(stage.nodes.begin)] -
+           static_cast<double>(stage.cost.flops) -
+           planning::tuning::kFlopsPerWeightByte * static_cast<double>(stage.cost.weight_bytes);
+  }
+  return 0;
 }
 
 // A worker without cores is never slowed by other programs, whatever the host is like.
@@ -208,7 +227,7 @@ void WorkerNode::perform(const worker::Compute& effect) {
     flops += kFlopsPerWeightByte * static_cast<double>(part.cost.weight_bytes);
     for (std::size_t i = 0; i < results.size(); ++i) {
       const partition::Partition task = task_of(part, effect.items[i]);
-      flops += flops_of(task, effect.items[i]);
+      flops += flops_of(task, effect.items[i]) + shifted_flops(site_, part);
       results[i] = {effect.items[i].task, {}, 0, static_cast<std::uint32_t>(results.size())};
       for (const cnn::Value& output : task.outputs) results[i].outputs.push_back(output_of(output));
     }

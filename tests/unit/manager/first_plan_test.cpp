@@ -37,6 +37,20 @@ TEST(FirstPlan, IsForAStreamIfTheModelIsSplitAndFollowsItsLoad) {
   EXPECT_EQ(chosen_for(large).objective, Objective::latency);
 }
 
+TEST(FirstPlan, IgnoresThatItsUploadHasSlowedTheHubsMachine) {
+  BuildOrder order = order_for_three(40 << 20);
+  for (planning::Device& device : order.devices) {
+    device.machine = device.id.text;
+    device.hub = {.link_rate = 125e6, .machine = "w1"};
+    device.sending_rate = 125e6;
+  }
+  const PlanId undisturbed = chosen_for(order).id();
+  order.devices[0].slowdown = 4;
+  EXPECT_EQ(chosen_for(order).id(), undisturbed);
+  std::swap(order.devices[0].slowdown, order.devices[1].slowdown);
+  EXPECT_NE(chosen_for(order).id(), undisturbed);
+}
+
 TEST(FirstPlan, ServesTheNextStreamUnlessAnotherIsFaster) {
   BuildOrder order = order_for_three(40 << 20);
   partition::Plan former = chosen_for(order);

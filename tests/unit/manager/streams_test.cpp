@@ -57,6 +57,8 @@ TEST_F(Streams, EachWorkerOfAPipelinesStageGetsTheTinyStepsNextToIt) {
   parts[0].outputs = {{partition::kPictureTensor, cnn::DType::f32, {8}}};
   parts[2].safe_zone = true;
   parts[3].cost = {1, 4, 1};
+  parts[3].outputs[0].shape = {100'000};  // Even large outputs are postprocessed in place.
+  parts[4].inputs = parts[3].outputs;
   begin(plan);
   report(true);
   std::map<std::string, std::vector<WorkerId>> workers;

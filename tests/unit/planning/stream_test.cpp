@@ -10,6 +10,7 @@
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/replicas.hpp"
+#include "common/plan/planning/stream_model.hpp"
 #include "common/plan/planning/tuning.hpp"
 #include "common/vision/image/placement.hpp"
 #include "networks.hpp"
@@ -57,6 +58,64 @@ TEST_F(SplitStream, NoiseInTheSpeedsDoesNotChangeTheCheckpoints) {
     EXPECT_GT(alone_s_ / stream.interval_s, 4.2);
     EXPECT_NEAR(stream.checkpoint_bytes, usual, usual / 4);
   }
+}
+
+TEST_F(SplitStream, NoiseInTheSpeedsDoesNotChangeTheCuts) {
+  deploy();
+  const PlanId usual = plan_.id();
+  devices_[0].gflops = 15;
+  devices_[1].gflops = 16;
+  devices_[5].gflops = 26;
+  deploy();
+  EXPECT_EQ(plan_.id(), usual);
+}
+
+TEST_F(SplitStream, OnlySimilarDevicesCountAsEqual) {
+  devices_[0].gflops = 9;
+  devices_[1].gflops = 16;
+  model_for_stream(graph_, devices_);
+  EXPECT_DOUBLE_EQ(gflops_of(devices_[0]), 9);
+  EXPECT_DOUBLE_EQ(gflops_of(devices_[1]), 20);
+}
+
+TEST_F(SplitStream, ALayerThatWinogradComputesCountsLessThanAnEqualOneWithAStride) {
+  const cnn::Graph& graph = network("resnet50");
+  const std::vector<double> work = work_before_nodes(graph);
+  std::map<bool, double> times;  // Both layers turn 128 channels into 128 of 28 x 28 pixels.
+  for (std::size_t i = 0; i < graph.nodes.size(); ++i) {
+    const cnn::Node& node = graph.nodes[i];
+    if (node.op == "Conv" && graph.weights.at(node.inputs[1]).shape == cnn::Shape{128, 128, 3, 3})
+      times[graph.value(node.inputs[0]).shape[2] == 56] = work[i + 1] - work[i];
+  }
+  EXPECT_NEAR(times.at(false) / times.at(true), 0.37, 0.02);
+  const cnn::Cost all = cnn::cost_of(graph);
+  EXPECT_NEAR(work.back() / static_cast<double>(all.flops + 10 * all.weight_bytes), 1, 1e-9);
+}
+
+// At the assumed 100 Mbit/s, the hub's link limits every cut of this chain equally.
+TEST_F(SplitStream, StagesAreBalancedBeforeTheLinksAreMeasured) {
+  cnn::Graph chain;
+  chain.inputs = {{"0", cnn::DType::f32, {1, 64, 1024}}};
+  for (int i = 1; i <= 24; ++i) {
+    const std::string name = std::to_string(i);
+    chain.weights.emplace("w" + name,
+                          cnn::Tensor::floats({1024, 1024}, std::vector<float>(kMega, 1)));
+    chain.nodes.push_back({"MatMul", name, {std::to_string(i - 1), "w" + name}, {name}, {}});
+  }
+  chain.outputs = {{"24", cnn::DType::f32, {}}};
+  ASSERT_TRUE(cnn::infer_shapes(chain).ok());
+  for (Device& device : devices_) {
+    device.memory_bytes = 46 * kMega;
+    device.gflops = 80;
+    device.picture_bytes = 1000;
+    device.sending_rate = 0;
+  }
+  const auto plan = plan_for(chain, "m", devices_, partition::Objective::throughput).value();
+  std::vector<std::int64_t> layers;
+  for (const partition::Partition& part : plan.partitions) {
+    if (partition::has_layers(part.kind)) layers.push_back(part.nodes.end - part.nodes.begin);
+  }
+  EXPECT_THAT(layers, testing::ElementsAre(8, 8, 8));
 }
 
 TEST_F(SplitStream, ThreeReplicasUseAllDevices) {

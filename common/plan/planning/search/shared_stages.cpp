@@ -5,6 +5,7 @@
 
 #include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/stream_model.hpp"
 #include "common/plan/planning/tuning.hpp"
 #include "common/plan/planning/wire.hpp"
 
@@ -26,10 +27,10 @@ class SharedStages {
     }
     const Device& any = order.devices.front();
     boundaries_.resize(layers_.size() + 1);
-    double work = decoding_flops(any);
+    const std::vector<double> work = work_before_nodes(order.graph);
     for (std::size_t i = 0; i < layers_.size(); ++i) {
-      work += pipeline_flops(layers_[i].cost);
-      boundaries_[i + 1].work_before = work;
+      boundaries_[i + 1].work_before =
+          decoding_flops(any) + work[static_cast<std::size_t>(layers_[i].nodes.end)];
     }
     for (const auto& point : partition::split_points(order.graph, layers_, {})) {
       Boundary& cut = boundaries_[point.after_layer + 1];

@@ -1,13 +1,14 @@
 #include "common/plan/planning/search/stages.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <tuple>
 
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/search/balance.hpp"
-#include "common/plan/planning/speed.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/stream_model.hpp"
 #include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
@@ -23,7 +24,11 @@ double bytes_of(const std::vector<cnn::Value>& values) {
 Chain chain_of(const cnn::Graph& graph, const std::vector<partition::Layer>& layers) {
   Chain chain;
   chain.cross_bytes.push_back(bytes_of(graph.inputs));
-  for (const auto& layer : layers) chain.flops.push_back(pipeline_flops(layer.cost));
+  const std::vector<double> work = work_before_nodes(graph);
+  for (const auto& layer : layers) {
+    chain.flops.push_back(work[static_cast<std::size_t>(layer.nodes.end)] -
+                          work[static_cast<std::size_t>(layer.nodes.begin)]);
+  }
   for (const auto& point : partition::split_points(graph, layers, {})) {
     chain.cross_bytes.push_back(static_cast<double>(point.bytes));
   }
@@ -66,18 +71,26 @@ partition::Plan as_deployed(const Order& order, partition::Plan plan) {
 }
 
 partition::Plan best_for_throughput(const Order& order, std::vector<partition::Plan> plans) {
-  std::vector<StreamForecast> forecasts;
+  // Links that are not measured yet count as slow, and would hide how well the stages balance.
+  constexpr Link kGigabit{.bytes_per_second = 125e6};
+  struct Rating {
+    StreamForecast forecast;
+    double on_gigabit_s = 0;
+  };
+  std::vector<Rating> ratings;
+  double least_s = HUGE_VAL;
   for (const auto& plan : plans) {
     const partition::Plan deployed = as_deployed(order, plan);
-    forecasts.push_back(
-        forecast_stream(deployed, place_alone(deployed, order.devices), order.devices));
+    const Placement placement = place_alone(deployed, order.devices);
+    ratings.push_back({forecast_stream(deployed, placement, order.devices),
+                       predict_interval_s(deployed, placement, order.devices, kGigabit)});
+    least_s = std::min(least_s, ratings.back().forecast.interval_s);
   }
-  const double least_s = std::ranges::min(forecasts, {}, &StreamForecast::interval_s).interval_s;
-  const auto chosen = std::ranges::min_element(forecasts, {}, [&](const StreamForecast& one) {
-    return std::tuple(one.interval_s > least_s * tuning::kWorthSmallerCheckpoints,
-                      one.checkpoint_bytes, one.interval_s);
+  const auto chosen = std::ranges::min_element(ratings, {}, [&](const Rating& one) {
+    return std::tuple(one.forecast.interval_s > least_s * tuning::kWorthSmallerCheckpoints,
+                      one.forecast.checkpoint_bytes, one.on_gigabit_s);
   });
-  return std::move(plans[static_cast<std::size_t>(chosen - forecasts.begin())]);
+  return std::move(plans[static_cast<std::size_t>(chosen - ratings.begin())]);
 }
 
 }  // namespace hyps::planning
