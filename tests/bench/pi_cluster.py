@@ -57,6 +57,7 @@ class PiCluster(contextlib.ExitStack):
             "--period-ms", 10 if cores >= 0.1 else 50,
             "--profile", profile, "--card", 30_000_000 if devices > 1 else 10**10).split())
         self.card, self.slowdown = facts["TESTBED_CARD"], float(facts["TESTBED_SLOWDOWN"])
+        self.link_rate, self.card_rate = facts["TESTBED_RATE"], facts["TESTBED_CARD_RATE"]
         self.callback(enter_network, self.enter_context(open("/proc/thread-self/ns/net")))
         with open(f"/run/netns/hyps-{self.name}-hub") as network:
             enter_network(network)
@@ -89,11 +90,26 @@ class PiCluster(contextlib.ExitStack):
     def set_quota(self, device, cores):
         output_of(*self.testbed, "cpu", device, f"{cores:.3f}")
 
+    @contextlib.contextmanager
+    def quick_setup(self):
+        """Lifts the limits of the first device's link and card, which delay a deployment."""
+        def limit(link, card):
+            output_of(*self.testbed, "rate", 1, link)
+            output_of(*self.testbed, "card", card)
+
+        limit("2gbit", 0)
+        yield
+        output_of("sync", "--file-system", self.card)
+        limit(self.link_rate, self.card_rate)
+
     def service_seconds(self):
         """Returns the CPU time of the broker, the hub, the manager and the voter."""
         with contextlib.suppress(OSError):
             return [cpu_seconds(one) if one.poll() is None else 0 for one in self.processes[:4]]
         return self.service_seconds()  # One has just ended.
+
+    def worker_seconds(self):
+        return [cpu_seconds(worker) for worker in self.processes[4:]]
 
     def share_first_device(self, cores, stop, period=2):
         """The first worker gets the part of its Pi that the services have left over."""

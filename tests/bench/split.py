@@ -82,7 +82,8 @@ def one_device(profile, network):
     def stream():
         with PiCluster() as cluster:
             cluster.start(1, "2000M", profile, CORES)
-            cluster.deploy(*NETWORKS[network])
+            with cluster.quick_setup():
+                cluster.deploy(*NETWORKS[network])
             cluster.manager.terminate()  # Its searches for a better plan would slow the baseline.
             for when in cluster.stream(photos(), 5):
                 times.append(when)
@@ -98,6 +99,19 @@ def one_device(profile, network):
             streaming.result()
 
 
+@contextlib.contextmanager
+def cpu_usage(cluster):
+    """Fills its list with the part of their quotas that the services and then each worker use."""
+    def read():
+        return (time.monotonic(), sum(cluster.service_seconds()) / cluster.service_cores,
+                *(seconds / CORES for seconds in cluster.worker_seconds()))
+
+    used, before = [], read()
+    yield used
+    elapsed, *spent = (end - begin for begin, end in zip(before, read()))
+    used += [seconds / elapsed for seconds in spent]
+
+
 def rate_of(times):
     return 1 / linear_regression(range(len(times)), times).slope
 
@@ -108,15 +122,16 @@ def predicted_mb(description):
 
 def measure(options, baseline, network, devices, memory, load):
     """Returns the cluster's, the baseline's and the predicted images/s, the MB per image and their
-    prediction, the seconds until 90 % of the rate, the services' part of the first Pi, and the MB
-    that the workers stored for the stream. Times are scaled to a Pi's."""
+    prediction, the seconds until 90 % of the rate, the busy devices, the services' part of the
+    first Pi, and the MB that the workers stored for the stream's plan. Times are scaled to a Pi's."""
     in_flight = 1 if load == "one image" else 2 + 3 * devices
     with PiCluster() as cluster:
         cluster.start(devices, f"{memory}M", options.profile, CORES)
-        cluster.deploy(*NETWORKS[network], *options.deploy,
-                       *(["--replicas", 3] if load == "three replicas" else []))
-        if "--fast" not in options.deploy:  # That option has only the stream's plan.
-            idle(cluster)
+        with cluster.quick_setup():
+            cluster.deploy(*NETWORKS[network], *options.deploy,
+                           *(["--replicas", 3] if load == "three replicas" else []))
+            if "--fast" not in options.deploy:  # That option has only the stream's plan.
+                idle(cluster)
         results = cluster.stream(photos(), in_flight)
         early, cached, begin = [], cached_bytes(cluster), time.monotonic()
         while in_flight > 1:
@@ -124,14 +139,14 @@ def measure(options, baseline, network, devices, memory, load):
             if is_settled(cluster):
                 break
             assert time.monotonic() < begin + 1200, "the stream did not reach its plan"
+        cached = cached_bytes(cluster) - cached
         early += take(results, 0, in_flight + 1)
         while not baseline:
             assert next(results) < begin + 1200, "the baseline has no results"
-        written, busy = cluster.written_bytes(), sum(cluster.service_seconds())
-        times = take(results, options.seconds, 6)
+        written = cluster.written_bytes()
+        with cpu_usage(cluster) as used:
+            times = take(results, options.seconds, 6)
         written = cluster.written_bytes() - written
-        busy = (sum(cluster.service_seconds()) - busy) / (times[-1] - times[0])
-        cached = cached_bytes(cluster) - cached
         text = cluster.hyps("describe", "model", "net")
         print(text, cluster.hyps("get", "workers"),
               *re.findall(r".* model\.[a-z]+ .*", (cluster.home / "log").read_text()),
@@ -140,9 +155,10 @@ def measure(options, baseline, network, devices, memory, load):
              float(re.search(r"under load: (\S+)", text)[1]))
     ready = time_of_reaching(0.9 * rates[0], early + times, in_flight)
     row = (*(cluster.slowdown * rate for rate in rates), written / len(times) / 1e6,
-           predicted_mb(text), (ready - begin) / cluster.slowdown, busy / cluster.service_cores,
+           predicted_mb(text), (ready - begin) / cluster.slowdown, sum(used[1:]), used[0],
            cached / 1e6)
     print("Measured:", *(f"{figure:.2f}" for figure in row), file=sys.stderr)
+    print("Each worker's load:", *(f"{share:.2f}" for share in used[1:]), file=sys.stderr)
     return row
 
 
@@ -189,9 +205,9 @@ def main():
     os.chdir(os.environ["HYPS_NETWORKS"])
     options.profile = calibrated(options.profile)
     print_row(f"Profile {options.profile}", "Figure", "Target", "Images/s", "One device",
-              "Predicted", "MB per image", "Predicted MB", "Seconds to 90 %",
+              "Predicted", "MB per image", "Predicted MB", "Seconds to 90 %", "Busy devices",
               "The services' part of the first Pi", "MB loaded")
-    print_row(*["---"] * 11)
+    print_row(*["---"] * 12)
     for network, devices, memory, load, target in CASES:
         name = f"{network} on {devices} x {memory} MB, {load}"
         if not re.search(options.only, name):
@@ -199,15 +215,15 @@ def main():
         with one_device(options.profile, network) as baseline:
             rounds = [measure(options, baseline, network, devices, memory, load)
                       for _ in range(options.rounds)]
-        speedup, rate, alone, predicted, *written, ready_s, busy, loaded = median_low(
+        speedup, rate, alone, predicted, mb, predicted_size, ready_s, *rest = median_low(
             (row[0] / row[1], *row) for row in rounds)
         if load == "one image":
             predicted = ready_s = "–"
-        print_row(name, speedup, target, rate, alone, predicted, *written, ready_s, busy, loaded)
+        print_row(name, speedup, target, rate, alone, predicted, mb, predicted_size, ready_s, *rest)
     for name, figure, target in (("DETR, seconds to plan for latency", planning_seconds, 5),
                                  ("DETR, time over the faster peer's", time_over_peers, 0.95)):
         if re.search(options.only, name):
-            print_row(name, figure(), target, *["–"] * 8)
+            print_row(name, figure(), target, *["–"] * 9)
 
 
 if __name__ == "__main__":
