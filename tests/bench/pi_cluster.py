@@ -20,6 +20,9 @@ BIN = Path(os.environ.get("HYPS_BIN", ROOT / "build/release/bin"))
 BROKER, METRICS_PORT = "10.77.0.2", 9184
 # sbc-bench publishes these ratings of 7-Zip on one core.
 PI_MIPS, PI_CORES = {"pi4": 1903, "pi5": 3196}, 4
+# With equal periods, a device would always run beside the same others. If the host's processors are
+# threads of one core, that makes equal devices differ by a quarter.
+PERIODS_MS = itertools.cycle(f"{10 + step / 20:.2f}" for step in range(20))
 
 
 def output_of(*command):
@@ -64,7 +67,9 @@ class PiCluster(contextlib.ExitStack):
         self.service_cores = os.cpu_count()
         if limits_services:
             self.service_cores = PI_CORES * PI_MIPS[profile[:3]] / host_mips() / self.slowdown
-        self.set_quota("hub", self.service_cores)
+        self.period_ms = {device: next(PERIODS_MS) for device in ["hub", *range(1, devices + 1)]}
+        for device in self.period_ms:
+            self.set_quota(device, self.service_cores if device == "hub" else cores)
         settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
         (self.home / "broker.conf").write_text("user root\n" + settings)
         self.spawn(1, "/usr/sbin/mosquitto", "-c", "broker.conf", quota_of="hub")
@@ -88,7 +93,7 @@ class PiCluster(contextlib.ExitStack):
             self.callback(stop.set)
 
     def set_quota(self, device, cores):
-        output_of(*self.testbed, "cpu", device, f"{cores:.3f}")
+        output_of(*self.testbed, "cpu", device, f"{cores:.3f}", self.period_ms[device])
 
     @contextlib.contextmanager
     def quick_setup(self):
