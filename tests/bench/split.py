@@ -22,11 +22,11 @@ NETWORKS = {"DETR": ["hf:facebook/detr-resnet-50", "--input", "1x3x480x864"],
             "ResNet-50": ["hf:microsoft/resnet-50"],
             "VGG16": ["vgg16.onnx"]}
 # Each has a network, the devices, a worker's MB, the load and the target speedup.
-CASES = [("DETR", 2, 160, "stream", "–"), ("DETR", 4, 160, "stream", "–"),
-         ("DETR", 6, 160, "stream", 5.4), ("DETR", 4, 160, "three replicas", 1.2),
-         ("DETR", 6, 160, "three replicas", 2.2), ("DETR", 6, 700, "one image", 2.0),
-         ("ViT-B", 6, 160, "stream", 5.4), ("VGG16", 6, 256, "stream", 4.6),
-         ("ResNet-50", 6, 64, "stream", 4.5)]
+CASES = [("DETR", 6, 160, "stream", 5.4), ("ViT-B", 6, 160, "stream", 5.4),
+         ("ResNet-50", 6, 64, "stream", 4.5), ("VGG16", 6, 256, "stream", 4.6),
+         ("DETR", 6, 160, "three replicas", 2.7), ("DETR", 4, 160, "three replicas", 1.2),
+         ("DETR", 4, 160, "stream", "–"), ("DETR", 2, 160, "stream", "–"),
+         ("DETR", 6, 700, "one image", 2.0)]
 
 
 def photos():
@@ -130,7 +130,8 @@ def measure(options, baseline, network, devices, memory, load):
         with cluster.quick_setup():
             cluster.deploy(*NETWORKS[network], *options.deploy,
                            *(["--replicas", 3] if load == "three replicas" else []))
-            if "--fast" not in options.deploy:  # That option has only the stream's plan.
+            # With --fast, a model has only the stream's plan.
+            if devices == 6 and load != "three replicas" and "--fast" not in options.deploy:
                 idle(cluster)
         results = cluster.stream(photos(), in_flight)
         early, cached, begin = [], cached_bytes(cluster), time.monotonic()
@@ -140,12 +141,12 @@ def measure(options, baseline, network, devices, memory, load):
                 break
             assert time.monotonic() < begin + 1200, "the stream did not reach its plan"
         cached = cached_bytes(cluster) - cached
-        early += take(results, 0, in_flight + 1)
+        early += take(results, 0, min(in_flight, devices) + 1)
         while not baseline:
             assert next(results) < begin + 1200, "the baseline has no results"
         written = cluster.written_bytes()
         with cpu_usage(cluster) as used:
-            times = take(results, options.seconds, 6)
+            times = take(results, options.seconds, max(in_flight, 6))
         written = cluster.written_bytes() - written
         text = cluster.hyps("describe", "model", "net")
         print(text, cluster.hyps("get", "workers"),
