@@ -22,7 +22,6 @@
 #include "common/plan/profile/node_times.hpp"
 #include "common/vision/image/placement.hpp"
 #include "services/manager/routes.hpp"
-#include "services/manager/tuning.hpp"
 
 namespace hyps::manager {
 
@@ -158,7 +157,9 @@ partition::Plan or_former(partition::Plan plan, const BuildOrder& order,
     return planning::predict_interval_s(any, planning::place_alone(any, devices, order.deployment),
                                         devices, {});
   };
-  return interval(*former) <= interval(plan) * tuning::kWorthPreparedPlan ? *former : plan;
+  const double threshold =
+      planning::replacement_threshold(plan, devices, order.running.has_more_devices);
+  return interval(plan) < interval(*former) * threshold ? plan : *former;
 }
 
 std::variant<partition::Plan, BuildFailure> evaluate(const cnn::Graph& graph, bool has_picture,

@@ -28,8 +28,6 @@ inline constexpr int kRetryInCalms = 32;
 inline constexpr int kSecondOpinions = 2;
 // A first plan for a stream waits this long for one, as the hub does for a stream's return.
 inline constexpr int kFirstStreamInCalms = 2;
-// A stream's former plan may be this much slower than a new one, which would have to be loaded.
-inline constexpr double kWorthPreparedPlan = 1.05;
 
 // A device that comes and goes causes at most one evaluation in this time, which spares the disk.
 inline constexpr int kLongestPauseInCalms = 64;

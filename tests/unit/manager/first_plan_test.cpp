@@ -61,6 +61,9 @@ TEST(FirstPlan, ServesTheNextStreamUnlessAnotherIsFaster) {
                    .former_stream_json = partition::to_json(former)};
   order.wanted_objective = "throughput";
   EXPECT_EQ(chosen_for(order).id(), former.id());
+  for (planning::Device& device : order.devices) device.gflops = 10;
+  order.devices[0].slowdown = 1.45;
+  EXPECT_EQ(chosen_for(order).id(), former.id());
   for (planning::Device& device : order.devices) device.memory_bytes = 1 << 30;
   EXPECT_TRUE(partition::is_fusable(chosen_for(order)));
 }
