@@ -20,8 +20,7 @@ BIN = Path(os.environ.get("HYPS_BIN", ROOT / "build/release/bin"))
 BROKER, METRICS_PORT = "10.77.0.2", 9184
 # sbc-bench publishes these ratings of 7-Zip on one core.
 PI_MIPS, PI_CORES = {"pi4": 1903, "pi5": 3196}, 4
-# With equal periods, a device would always run beside the same others. If the host's processors are
-# threads of one core, that makes equal devices differ by a quarter.
+# With equal periods, a device would always run beside the same others, and so at its own speed.
 PERIODS_MS = itertools.cycle(f"{10 + step / 20:.2f}" for step in range(20))
 
 

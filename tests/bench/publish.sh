@@ -36,7 +36,7 @@ declare -A commands=(
   [accelerators]='tests/gateway/accelerators.sh speed secured faults'
   [int8-speed]='python3 tests/bench/fast.py speed build/networks'
   [int8-accuracy]='python3 tests/bench/fast.py accuracy build/networks'
-  [split-fast]='tests/bench/split.py --only DETR.on.6.x.160.MB,.stream -- --fast'
+  [split-fast]='tests/bench/split.py --only DETR.on.6.x.160.MB,.stream,.--fast'
   [accuracy-jpeg]='tests/bench/accuracy.py --only jpeg build/release/bin/hyps'
   [accuracy-fp16]='env QEMU_CPU=cortex-a76 tests/bench/accuracy.py --only fp16 --photos 40 tests/support/emulate_pi.sh build/package-arm64-13/bin/hyps'
   [camera-memory]='tests/gateway/camera_memory.py'

@@ -29,6 +29,10 @@ CASES = [("DETR", 6, 160, "stream", 5.4), ("ViT-B", 6, 160, "stream", 5.4),
          ("DETR", 6, 700, "one image", 2.0)]
 
 
+def cores_of(devices):
+    return round(CORES * 7 / (devices + 1), 2)
+
+
 def photos():
     folder = Path(os.environ["HYPS_ASSETS"], "photos")
     return [photo.read_bytes() for photo in sorted(folder.glob("*.jpg"))]
@@ -75,13 +79,13 @@ def take(results, seconds, count):
 
 
 @contextlib.contextmanager
-def one_device(profile, network):
+def one_device(profile, network, cores=CORES):
     """Streams on one large device meanwhile, and gives the growing list of its results' times."""
     times, stop = [], threading.Event()
 
     def stream():
         with PiCluster() as cluster:
-            cluster.start(1, "2000M", profile, CORES)
+            cluster.start(1, "2000M", profile, cores)
             with cluster.quick_setup():
                 cluster.deploy(*NETWORKS[network])
             cluster.manager.terminate()  # Its searches for a better plan would slow the baseline.
@@ -100,11 +104,11 @@ def one_device(profile, network):
 
 
 @contextlib.contextmanager
-def cpu_usage(cluster):
+def cpu_usage(cluster, cores):
     """Fills its list with the part of their quotas that the services and then each worker use."""
     def read():
         return (time.monotonic(), sum(cluster.service_seconds()) / cluster.service_cores,
-                *(seconds / CORES for seconds in cluster.worker_seconds()))
+                *(seconds / cores for seconds in cluster.worker_seconds()))
 
     used, before = [], read()
     yield used
@@ -120,18 +124,18 @@ def predicted_mb(description):
     return float(re.search(r"(\S+) MB per image", description)[1].lstrip("("))
 
 
-def measure(options, baseline, network, devices, memory, load):
+def measure(options, baseline, network, devices, memory, load, *precision):
     """Returns the cluster's, the baseline's and the predicted images/s, the MB per image and their
     prediction, the seconds until 90 % of the rate, the busy devices, the services' part of the
     first Pi, and the MB that the workers stored for the stream's plan. Times are scaled to a Pi's."""
     in_flight = 1 if load == "one image" else 2 + 3 * devices
     with PiCluster() as cluster:
-        cluster.start(devices, f"{memory}M", options.profile, CORES)
+        cluster.start(devices, f"{memory}M", options.profile, cores_of(devices))
         with cluster.quick_setup():
-            cluster.deploy(*NETWORKS[network], *options.deploy,
+            cluster.deploy(*NETWORKS[network], *precision, *options.deploy,
                            *(["--replicas", 3] if load == "three replicas" else []))
             # With --fast, a model has only the stream's plan.
-            if devices == 6 and load != "three replicas" and "--fast" not in options.deploy:
+            if devices == 6 and load != "three replicas" and not precision:
                 idle(cluster)
         results = cluster.stream(photos(), in_flight)
         early, cached, begin = [], cached_bytes(cluster), time.monotonic()
@@ -145,7 +149,7 @@ def measure(options, baseline, network, devices, memory, load):
         while not baseline:
             assert next(results) < begin + 1200, "the baseline has no results"
         written = cluster.written_bytes()
-        with cpu_usage(cluster) as used:
+        with cpu_usage(cluster, cores_of(devices)) as used:
             times = take(results, options.seconds, max(in_flight, 6))
         written = cluster.written_bytes() - written
         text = cluster.hyps("describe", "model", "net")
@@ -209,18 +213,20 @@ def main():
               "Predicted", "MB per image", "Predicted MB", "Seconds to 90 %", "Busy devices",
               "The services' part of the first Pi", "MB loaded")
     print_row(*["---"] * 12)
-    for network, devices, memory, load, target in CASES:
-        name = f"{network} on {devices} x {memory} MB, {load}"
-        if not re.search(options.only, name):
+    for *case, target in CASES:
+        name = "{} on {} x {} MB, {}".format(*case)
+        rows = [row for row in ([name], [name, "--fast"])
+                if re.search(options.only, ", ".join(row))]
+        if not rows:
             continue
-        with one_device(options.profile, network) as baseline:
-            rounds = [measure(options, baseline, network, devices, memory, load)
-                      for _ in range(options.rounds)]
-        speedup, rate, alone, predicted, mb, predicted_size, ready_s, *rest = median_low(
-            (row[0] / row[1], *row) for row in rounds)
-        if load == "one image":
-            predicted = ready_s = "–"
-        print_row(name, speedup, target, rate, alone, predicted, mb, predicted_size, ready_s, *rest)
+        with one_device(options.profile, case[0], cores_of(case[1])) as baseline:
+            for row in rows:
+                rounds = [measure(options, baseline, *case, *row[1:])
+                          for _ in range(options.rounds)]
+                speedup, *figures = median_low((one[0] / one[1], *one) for one in rounds)
+                if case[3] == "one image":
+                    figures[2] = figures[5] = "–"  # These concern streams.
+                print_row(", ".join(row), speedup, "–" if row[1:] else target, *figures)
     for name, figure, target in (("DETR, seconds to plan for latency", planning_seconds, 5),
                                  ("DETR, time over the faster peer's", time_over_peers, 0.95)):
         if re.search(options.only, name):
