@@ -147,19 +147,21 @@ std::vector<planning::Device> devices_of(const cnn::Graph& graph, const BuildOrd
 }
 
 // The plan whose weights the workers have already packed, unless `plan` is clearly faster.
-partition::Plan or_former(partition::Plan plan, const BuildOrder& order,
-                          const std::vector<planning::Device>& devices) {
+std::optional<partition::Plan> former_instead_of(const partition::Plan& plan,
+                                                 const BuildOrder& order,
+                                                 const std::vector<planning::Device>& devices) {
   auto former = partition::plan_from_json(order.running.former_stream_json);
   if (!former || former->objective != plan.objective ||
       partition::network_decodes(*former) != partition::network_decodes(plan))
-    return plan;
+    return std::nullopt;
   const auto interval = [&](const partition::Plan& any) {
     return planning::predict_interval_s(any, planning::place_alone(any, devices, order.deployment),
                                         devices, {});
   };
   const double threshold =
       planning::replacement_threshold(plan, devices, order.running.has_more_devices);
-  return interval(plan) < interval(*former) * threshold ? plan : *former;
+  if (interval(plan) < interval(*former) * threshold) return std::nullopt;
+  return std::move(*former);
 }
 
 std::variant<partition::Plan, BuildFailure> evaluate(const cnn::Graph& graph, bool has_picture,
@@ -170,7 +172,8 @@ std::variant<partition::Plan, BuildFailure> evaluate(const cnn::Graph& graph, bo
   if (plan == nullptr) return planned;
   if (!order.repairs) add_what_is_new(graph, has_picture, order, devices, *plan);
   if (order.running.plan_json.empty()) return planned;
-  *plan = or_former(std::move(*plan), order, devices);
+  // Returning to it costs no loading, so it needs no large gain over the running plan.
+  if (auto former = former_instead_of(*plan, order, devices)) return std::move(*former);
   if (auto why = is_no_better(*plan, order, devices))
     return BuildFailure{Cause::running, std::move(*why)};
   // The same cuts with a better placement need a new ID, because routes would otherwise stay.

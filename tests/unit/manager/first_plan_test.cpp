@@ -68,6 +68,22 @@ TEST(FirstPlan, ServesTheNextStreamUnlessAnotherIsFaster) {
   EXPECT_TRUE(partition::is_fusable(chosen_for(order)));
 }
 
+TEST(FirstPlan, ServesTheNextStreamEvenIfTheRunningPlanIsAsFast) {
+  BuildOrder order = order_for_three(30 << 20);
+  order.devices.pop_back();
+  const partition::Plan former = chosen_for(order);
+  partition::Plan running = former;
+  running.objective = Objective::latency;
+  order.running = {.plan_json = partition::to_json(running), .routes = {}};
+  for (const auto& [name, worker] : planning::place(former, order.devices, {}, {}).worker_of)
+    order.running.routes.push_back({name, worker, 1});
+  order.expects_stream = false;
+  order.wanted_objective = "throughput";
+  EXPECT_THROW(chosen_for(order), std::bad_variant_access);
+  order.running.former_stream_json = partition::to_json(former);
+  EXPECT_EQ(chosen_for(order).id(), former.id());
+}
+
 class ReturningStream : public ::testing::Test {
  protected:
   void SetUp() override {
