@@ -7,7 +7,6 @@ docs/write.py does the same, and its --check fails if a page or a plot is out of
 """
 import json
 import re
-import statistics
 from collections.abc import Callable
 from pathlib import Path
 
@@ -210,7 +209,7 @@ def int8():
                for name in names)),
         table(["On 128 photos", *options],
               ([f"{name}, {measure}", *judged[name]] for name, measure in measures.items())),
-        "With `--fast`, DETR's stream on six emulated Pis with 160 MB each is "
+        "With `--fast` and VNNI, DETR's stream on six emulated Pis with 160 MB each is "
         f"{float(speedup):.1f} times as fast as on one in fp32.\n"
     ]) + sources(*results)
 
@@ -436,25 +435,18 @@ def profile():
 
 
 def split():
-    found = {name: cells for name, cells in script_rows("split").items() if " MB, " in name}
+    speedups = {name: cells[0] for name, cells in script_rows("split").items() if " MB, " in name}
 
-    def alone(name):
-        return statistics.median(float(cells[3]) for other, cells in found.items()
-                                 if other.split()[0] == name.split()[0])
+    def on_devices(load):
+        return [float(speedups.get(f"DETR on {count} x 160 MB, {load}", 0)) for count in (2, 4, 6)]
 
-    def rate(name):
-        return alone(name) * float(found[name][0]) if name in found else 0
-
-    def rates(load):
-        return [rate(f"DETR on {count} x 160 MB, {load}") for count in (2, 4, 6)]
-
-    return (table(["Model and workers", "Speedup", "Images/s", "Predicted"],
-                  ([name, cells[0], f"{rate(name):.2f}", cells[4]]
-                   for name, cells in found.items()))
+    return (table(["Model and workers", "fp32", "`--fast`"],
+                  ([name, speedup, speedups.get(f"{name}, --fast", "–")]
+                   for name, speedup in speedups.items() if not name.endswith("--fast")))
             + sources("split")
-            + as_link(bars("split", "DETR on emulated Pi 5s", "devices", "images/s", "1246",
-                           {"without voting": [alone("DETR"), *rates("stream")],
-                            "three replicas": [0, *rates("three replicas")]})))
+            + as_link(bars("split", "DETR on emulated Pi 5s", "devices", "speedup", "246",
+                           {"without voting": on_devices("stream"),
+                            "three replicas": on_devices("three replicas")})))
 
 
 def wear():
