@@ -127,7 +127,7 @@ def predicted_mb(description):
 def measure(options, baseline, network, devices, memory, load, *precision):
     """Returns the cluster's, the baseline's and the predicted images/s, the MB per image and their
     prediction, the seconds until 90 % of the rate, the busy devices, the services' part of the
-    first Pi, and the MB that the workers stored for the stream's plan. Times are scaled to a Pi's."""
+    first Pi, and the MB that the workers stored for the stream's plan. Times are a Pi's."""
     in_flight = 1 if load == "one image" else 2 + 3 * devices
     with PiCluster() as cluster:
         cluster.start(devices, f"{memory}M", options.profile, cores_of(devices))
